@@ -617,7 +617,7 @@
               dengine.grpc.*, dengine.kv.access, dengine.kv.command, dengine.kv.dedup, dengine.kv.encoding, dengine.kv.heap,
               dengine.kv.history, dengine.kv.lease, dengine.kv.memory, dengine.kv.provider, dengine.kv.quota, dengine.kv.range,
               dengine.kv.request, dengine.machine.*, dengine.proto.*, dengine.rocksdb.*,
-              dengine.server.backup, dengine.server.http, dengine.server.config.check, dengine.server.page, dengine.storage.*,
+              dengine.operations, dengine.operations.*, dengine.server.config.check, dengine.storage.*,
               dengine.testkit.simulation.*, dengine.testkit.storage
             </excludePackageNames>
             <failOnWarnings>true</failOnWarnings>

@@ -13,7 +13,7 @@
 
   <artifactId>dengine-server</artifactId>
   <name>dengine-server</name>
-  <description>A node as a server of its own: gRPC, HTTP health and metrics, and a page for browsers.</description>
+  <description>A node as a server of its own, with etcd's protocol, RocksDB and metrics.</description>
 
   <properties>
     <test.forks>2</test.forks>
@@ -36,11 +36,6 @@
     <dependency>
       <groupId>io.dengine</groupId>
       <artifactId>dengine-rocksdb</artifactId>
-    </dependency>
-    <!-- Writes the answers to browsers. -->
-    <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>

@@ -4,6 +4,7 @@
 /// here. Java would not resolve them otherwise.
 module dengine.embedded {
   requires static micrometer.core;
+  requires static micrometer.registry.prometheus;
   requires transitive dengine.api;
   requires transitive dengine.engine;
   requires transitive dengine.kv;
@@ -13,8 +14,15 @@ module dengine.embedded {
   requires dengine.grpc;
   requires com.google.common.util.concurrent.internal;
   requires com.google.gson;
+  requires io.netty.buffer;
+  requires io.netty.codec;
+  requires io.netty.codec.http;
   requires io.netty.codec.http2;
+  requires io.netty.common;
+  requires io.netty.handler;
   requires io.netty.handler.proxy;
+  requires io.netty.transport;
+  requires java.management;
   requires org.tomlj;
 
   exports dengine.embedded;

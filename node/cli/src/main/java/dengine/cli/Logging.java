@@ -6,19 +6,8 @@ import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
-import ch.qos.logback.core.OutputStreamAppender;
-import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
-import ch.qos.logback.core.rolling.RollingFileAppender;
-import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.spi.ContextAwareBase;
-import ch.qos.logback.core.util.Duration;
-import ch.qos.logback.core.util.FileSize;
-import dengine.cli.context.InputFiles;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import org.jetbrains.annotations.ApiStatus;
-import org.slf4j.LoggerFactory;
 
 /// Configures logging: one line per event with `key=value` pairs, on standard error, while results
 /// go to standard output. Logback loads this class with the first log line, so commands that log
@@ -35,9 +24,6 @@ public final class Logging extends ContextAwareBase implements Configurator {
   private static final String PATTERN =
       "ts=%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z',UTC} level=%level thread=%thread logger=%logger{0}"
           + " %msg%n%ex";
-  private static final String AUDIT_PATTERN = "ts=%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z',UTC} %msg%n";
-  private static final int AUDIT_FILES = 10;
-  private static final long AUDIT_BYTES = 100L << 20;
   private static final String PLATFORM_PATTERN =
       "ts=%1$tFT%1$tT.%1$tL level=%4$s logger=%3$s msg=\"%5$s\"%6$s%n";
 
@@ -60,50 +46,6 @@ public final class Logging extends ContextAwareBase implements Configurator {
       handler.setFilter(
           line -> !String.valueOf(line.getThrown()).contains("Stream closed before write"));
     }
-  }
-
-  /// Writes the lines of the logger `dengine.audit` to a file, or to standard output for `-`.
-  static void auditTo(Path file) {
-    if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
-      return; // another logging library, which has its own configuration
-    }
-    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
-    encoder.setContext(context);
-    encoder.setPattern(AUDIT_PATTERN);
-    encoder.start();
-    OutputStreamAppender<ILoggingEvent> appender =
-        InputFiles.isDash(file) ? new ConsoleAppender<>() : rolling(context, file);
-    appender.setContext(context);
-    appender.setName("audit");
-    appender.setEncoder(encoder);
-    appender.start();
-    if (!appender.isStarted()) {
-      throw new UncheckedIOException(new IOException("cannot write the audit file " + file));
-    }
-    ch.qos.logback.classic.Logger audit = context.getLogger("dengine.audit");
-    audit.setLevel(Level.DEBUG);
-    audit.setAdditive(false);
-    audit.addAppender(appender);
-  }
-
-  private static RollingFileAppender<ILoggingEvent> rolling(LoggerContext context, Path file) {
-    RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
-    appender.setFile(file.toString());
-    FixedWindowRollingPolicy files = new FixedWindowRollingPolicy();
-    files.setContext(context);
-    files.setParent(appender);
-    files.setFileNamePattern(file + ".%i");
-    files.setMinIndex(1);
-    files.setMaxIndex(AUDIT_FILES);
-    files.start();
-    SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
-    size.setContext(context);
-    size.setMaxFileSize(new FileSize(AUDIT_BYTES));
-    size.setCheckIncrement(Duration.buildBySeconds(1)); // it would look once a minute
-    size.start();
-    appender.setRollingPolicy(files);
-    appender.setTriggeringPolicy(size);
-    return appender;
   }
 
   @Override
@@ -129,7 +71,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
     context.getLogger("io.grpc").setLevel(Level.WARN);
     // Where there is only loopback it warns that the ids of channels are random.
     context.getLogger("io.netty.util.internal.MacAddressUtil").setLevel(Level.ERROR);
-    // Off, however much else is logged, until it has a file.
+    // Off, however much else is logged. The node writes security.audit_file itself.
     context.getLogger("dengine.audit").setLevel(Level.OFF);
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }

@@ -57,7 +57,6 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
   public Integer call() {
     ServerConfig config = options.load(context.environment());
     Logging.level(logLevel.name());
-    config.auditFile().ifPresent(Logging::auditTo);
     System.Logger log = System.getLogger(ServerCommand.class.getName());
     EtcdFlags.warnings(context.environment())
         .forEach(warning -> log.log(System.Logger.Level.WARNING, warning));

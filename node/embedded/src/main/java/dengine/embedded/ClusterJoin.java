@@ -9,41 +9,85 @@ import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
 import dengine.grpc.admin.JoinClient;
 import dengine.grpc.peer.PeerSecurity;
+import dengine.operations.OrdinalStart;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
+import dengine.server.config.MemberPattern;
+import dengine.server.config.ServerConfig;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Joins a node to an existing cluster: discovers the cluster's id before anything is written, and
-/// asks the cluster to add the node once it is running.
-///
-/// @param machine the name of the node's state machine, which the cluster to join must run too
-/// @param given the application's storage; null for files in the data directory
-record ClusterJoin(
-    EngineConfig config, String machine, @Nullable StorageEngine given, StorageOptions options) {
+/// Finds a node's cluster: discovers the cluster's id before anything is written, and asks the
+/// cluster to add the node once it is running.
+final class ClusterJoin {
+  private final EngineConfig config;
+  private final String machine;
+  private final @Nullable StorageEngine given;
+  private final StorageOptions options;
+  private final ServerConfig settings;
+
+  /// Null unless the node is an initial member of a [MemberPattern].
+  private final @Nullable OrdinalStart ordinal;
+
+  /// @param machine the name of the node's state machine, which the cluster to join must run too
+  /// @param given the application's storage; null for files in the data directory
+  ClusterJoin(
+      EngineConfig config,
+      String machine,
+      @Nullable StorageEngine given,
+      StorageOptions options,
+      ServerConfig settings) {
+    this.config = config;
+    this.machine = machine;
+    this.given = given;
+    this.options = options;
+    this.settings = settings;
+    this.ordinal =
+        settings
+            .memberPattern()
+            .filter(unused -> config.join() == null && config.members().size() > 1)
+            .map(pattern -> new OrdinalStart(pattern, config.nodeId(), this::findExisting))
+            .orElse(null);
+  }
 
   /// Fills in the cluster's id: the one in the node's data or, on a new disk, the one of the
   /// cluster to join. A single node on a new disk gets a random id, so that two single nodes that
   /// use one address one after the other are never mistaken for each other.
-  EngineConfig locate(RandomGenerator random) {
-    if (config.isClusterKnown()) {
-      return config;
+  ///
+  /// @param checkMachine whether to ask the cluster to join for its state machine, even if the
+  ///     configuration has its id
+  EngineConfig locate(RandomGenerator random, boolean checkMachine) {
+    if (config.clusterId().isEmpty() && (ordinal != null || !config.isClusterKnown())) {
+      return config.withClusterId(
+          owner().map(MetaStore.Identity::clusterId).orElseGet(() -> clusterOfNewDisk(random)));
     }
-    long cluster =
-        owner().map(MetaStore.Identity::clusterId).orElseGet(() -> clusterOfNewDisk(random));
-    return config.withClusterId(cluster);
+    Join join = config.join();
+    if (checkMachine && join != null && owner().isEmpty()) {
+      var unused = find(join);
+    }
+    return config;
   }
 
-  /// Checks the state machine of the cluster to join if the configuration has the cluster's id, in
-  /// which case [#locate] asks nobody.
-  void checkMachine() {
-    Join join = config.join();
-    if (join != null && config.isClusterKnown() && owner().isEmpty()) {
-      var unused = find(join);
+  /// Turns an initial member of a pattern into a joining node if its cluster already exists.
+  EngineConfig chooseRole(EngineConfig located, StorageEngine storage) {
+    List<String> seeds =
+        ordinal == null ? List.of() : ordinal.seeds(storage, config.effectiveClusterId());
+    return seeds.isEmpty()
+        ? located
+        : located.toBuilder()
+            .node(located.nodeId(), List.of(located.self()))
+            .join(new Join(seeds, false, 0, settings.joinTimeout()))
+            .build();
+  }
+
+  private Optional<JoinClient.Cluster> findExisting(List<String> addresses) {
+    try (PeerSecurity security = PeerSecurity.of(config.tls())) {
+      return JoinClient.findExisting(addresses, security, machine);
     }
   }
 
@@ -64,6 +108,9 @@ record ClusterJoin(
     if (join != null) {
       return find(join).clusterId();
     }
+    if (ordinal != null) {
+      return ordinal.clusterOfNewDisk(config.effectiveClusterId());
+    }
     long drawn = random.nextLong();
     while (drawn == 0) {
       drawn = random.nextLong();
@@ -74,15 +121,16 @@ record ClusterJoin(
   /// Waits until the node is a member, unless it knows that it is one.
   ///
   /// @return the members' addresses by id, if the cluster had to be asked
-  Map<Integer, String> join(Node node, StorageEngine storage, @Nullable Transport transport) {
-    Join join = config.join();
+  Map<Integer, String> join(
+      EngineConfig located, Node node, StorageEngine storage, @Nullable Transport transport) {
+    Join join = located.join();
     if (join == null || transport == null || node.membership().membership().isMember(node.id())) {
       return Map.of();
     }
     try (PeerSecurity security = PeerSecurity.of(config.tls())) {
       Map<Integer, String> members =
           node.membership().membership().equals(Membership.NONE)
-              ? join(join, security, node, storage)
+              ? join(join, located.self().address(), security, node, storage)
               : rejoin(join, security, node);
       members.forEach(
           (id, address) -> {
@@ -95,14 +143,10 @@ record ClusterJoin(
   }
 
   private Map<Integer, String> join(
-      Join join, PeerSecurity security, Node node, StorageEngine storage) {
+      Join join, String address, PeerSecurity security, Node node, StorageEngine storage) {
     NewMember self =
         new NewMember(
-            node.id(),
-            config.self().address(),
-            join.readOnly(),
-            storage.meta().incarnation(),
-            join.replaces());
+            node.id(), address, join.readOnly(), storage.meta().incarnation(), join.replaces());
     ClusterVersion newest =
         node.replicas()
             .member(node.id())

@@ -20,6 +20,8 @@ import dengine.kv.request.RequestService;
 import dengine.kv.watch.WatchActivity;
 import dengine.kv.watch.Watches;
 import dengine.machine.session.MachineName;
+import dengine.operations.Operations;
+import dengine.operations.console.StoreAccess;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.storage.StorageOptions;
@@ -32,7 +34,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
@@ -93,8 +98,9 @@ public final class EmbeddedEngine extends EmbeddedNode {
   }
 
   @Override
-  CallerAware users() {
-    return client(host().shutdown()::close);
+  Optional<StoreAccess> keys() {
+    CallerAware users = client(host().shutdown()::close);
+    return Optional.of(new StoreAccess(service, store(), users, config().deadline()));
   }
 
   @Override
@@ -130,7 +136,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   }
 
   /// Starts a node from a TOML file in the server's format, which environment variables override.
-  /// `docs/configuration.md` describes the settings, and lists the few that need a server.
+  /// `docs/configuration.md` describes the settings.
   ///
   /// @throws ConfigException if the file or a variable is invalid; see also [Builder#start]
   public static EmbeddedEngine startWith(Path configFile) {
@@ -142,8 +148,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
     return new Builder(new NodeSetup(config));
   }
 
-  /// Returns a builder with the settings from a file; see [ServerConfig#load]. The builder's
-  /// methods override them.
+  /// Returns a builder with settings from a file, the environment or code; see
+  /// [ServerConfig#builder]. The builder's methods override them.
   public static Builder builder(ServerConfig config) {
     return new Builder(new NodeSetup(config));
   }
@@ -182,8 +188,9 @@ public final class EmbeddedEngine extends EmbeddedNode {
   /// @throws ClusterUnavailableException if no member responds in time
   /// @throws StorageException if the directory cannot be used
   public static EngineConfig located(EngineConfig config) {
-    return new ClusterJoin(config, MachineName.STORE, null, StorageOptions.DEFAULT)
-        .locate(new SecureRandom());
+    return new ClusterJoin(
+            config, MachineName.STORE, null, StorageOptions.DEFAULT, ServerConfig.defaults())
+        .locate(new SecureRandom(), false);
   }
 
   /// The state machine of this engine, for reading what this node has applied.
@@ -223,6 +230,24 @@ public final class EmbeddedEngine extends EmbeddedNode {
 
     private Builder(NodeSetup setup) {
       this.setup = setup;
+    }
+
+    /// Changes the typed options after the settings have been applied, for example to use a custom
+    /// snapshot policy.
+    public Builder customize(UnaryOperator<EngineConfig> change) {
+      setup.customize(change);
+      return this;
+    }
+
+    /// Makes the node a server. Internal: public for the server module.
+    ///
+    /// @param services adds what only a server has, before the port reports that it is complete
+    /// @hidden
+    @ApiStatus.Internal
+    @SuppressWarnings("InvalidBlockTag")
+    public Builder asServer(BiConsumer<EmbeddedEngine, Operations> services) {
+      setup.server = (node, operations) -> services.accept((EmbeddedEngine) node, operations);
+      return this;
     }
 
     /// Uses custom storage instead of files in the data directory. If it was opened for a specific
@@ -322,7 +347,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
 
     /// Starts the node. If that fails, the supplied components are closed.
     ///
-    /// @throws ConfigException if a setting in the file needs a server, or a missing dependency
+    /// @throws ConfigException if the node cannot honor a setting, or lacks a dependency for it
     /// @throws StorageException if the directory cannot be used, or holds the data of a [Replica];
     ///     the message says why and what to do
     /// @throws IllegalArgumentException if a custom store's limits differ from the configuration
@@ -334,7 +359,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
     public EmbeddedEngine start() {
       EmbeddedEngine started = setup.start(new StoreContents(setup, store));
       try {
-        ports.forEach(port -> started.host().shutdown().closeFirst(port.apply(started)));
+        ports.forEach(port -> started.host().operations().closeBeforeNode(port.apply(started)));
         return started;
       } catch (RuntimeException failure) {
         NodeSetup.stop(started.node(), started::close);

@@ -2,19 +2,18 @@ package dengine.embedded;
 
 import dengine.api.Admin;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.EngineStoppedException;
 import dengine.api.Leader;
 import dengine.api.Lifecycle;
 import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeStatus;
-import dengine.grpc.call.ServiceOptions;
-import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.service.MemberServices;
-import dengine.kv.access.CallerAware;
+import dengine.operations.ShutdownHook;
+import dengine.operations.console.StoreAccess;
+import dengine.operations.http.HttpEndpoints;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /// The base class of [EmbeddedEngine] and [Replica]: a Raft node that runs inside an application.
 /// Thread-safe.
@@ -37,17 +36,10 @@ public abstract class EmbeddedNode implements AutoCloseable {
     return host;
   }
 
-  /// Serves joining nodes and operators on the node's own port. The services must not refer to this
-  /// object, or its loss would never be noticed.
-  MemberServices serveMembers(GrpcTransport port) {
-    var member =
-        new MemberServices.Member(admin(), lifecycle(), node::status, node::replicas, users());
-    return MemberServices.on(port, member, ServiceOptions.DEFAULT);
-  }
-
-  /// The users who may call the port; null for a state machine that has none.
-  @Nullable CallerAware users() {
-    return null;
+  /// What the node's ports need to serve keys; empty for another state machine. It must not refer
+  /// to this object, or its loss would never be noticed.
+  Optional<StoreAccess> keys() {
+    return Optional.empty();
   }
 
   /// The calls that have failed on this node so far.
@@ -91,6 +83,12 @@ public abstract class EmbeddedNode implements AutoCloseable {
     return host.config();
   }
 
+  /// The address of the probes, the metrics and the web console, if `monitoring.http_address` is
+  /// set: the configured host with the actual port.
+  public Optional<String> httpAddress() {
+    return host.operations().http().map(HttpEndpoints::address);
+  }
+
   /// The node's current status, for operators.
   public NodeStatus status() {
     return node.status();
@@ -112,6 +110,14 @@ public abstract class EmbeddedNode implements AutoCloseable {
   /// if an error stopped it.
   public CompletableFuture<Void> terminated() {
     return node.terminated();
+  }
+
+  /// Blocks until the node has stopped, and closes it when the process gets SIGTERM or SIGINT. Call
+  /// this at the end of `main`. The node is closed when the call ends.
+  ///
+  /// @throws EngineStoppedException if an error stopped the node
+  public void runUntilShutdown() {
+    ShutdownHook.run(node, this::close);
   }
 
   /// Stops gracefully: calls in flight finish, leadership is transferred, the log is synced, files

@@ -25,7 +25,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The configuration of an engine. Start with `EngineConfig.of(dir)` for a single node, and
-/// override defaults with the `with…` methods or with [#builder].
+/// override defaults with the `with…` methods or with [#builder]. It holds the typed options of the
+/// node itself; a [ServerConfig] holds every setting, including those of ports and backups.
 ///
 /// @param nodeId this node's id, at least 1
 /// @param clusterId the cluster's id, not 0. If absent, a single node reads it from its data
@@ -141,10 +142,17 @@ public record EngineConfig(
     return builder(dataDir).node(nodeId, members).build();
   }
 
-  /// The part of a configuration file that an `EngineConfig` can hold. That excludes, for example,
-  /// the listen address and the kind of store; to start a node with all settings, use
-  /// [EmbeddedEngine#builder(ServerConfig)].
+  /// The part of the settings that an `EngineConfig` can hold. A warning is logged for each setting
+  /// that it cannot hold, such as the listen address, the priority or the kind of store.
+  ///
+  /// @deprecated Pass the settings to [EmbeddedEngine#builder(ServerConfig)] or to
+  ///     `Replica.builder`, which honor all of them. The builders' `customize` changes the typed
+  ///     options.
+  @Deprecated
   public static EngineConfig from(ServerConfig config) {
+    System.Logger log = System.getLogger(EngineConfig.class.getName());
+    UnsupportedSettings.lostInEngineConfig(config)
+        .forEach(warning -> log.log(System.Logger.Level.WARNING, warning));
     return ServerSettings.translate(config);
   }
 

@@ -52,6 +52,7 @@ public final class EngineMetrics implements MeterBinder {
     takeOverId(registry, node);
     Meters<EmbeddedNode> meters = Meters.replacing(registry, node);
     NodeMeters.bind(meters, status);
+    OperationsMeters.bind(meters);
     if (node instanceof EmbeddedEngine) {
       StoreMeters.bind(meters.of(EmbeddedEngine.class::cast));
     } else {

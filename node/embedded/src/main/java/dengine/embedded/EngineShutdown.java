@@ -2,10 +2,7 @@ package dengine.embedded;
 
 import dengine.api.scope.RecipeScope;
 import dengine.engine.Node;
-import dengine.grpc.service.MemberServices;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import org.jspecify.annotations.Nullable;
+import dengine.operations.Operations;
 
 /// Closes an engine, and reports one that the application leaked. A leaked engine keeps running,
 /// because other members may depend on the node.
@@ -17,15 +14,14 @@ final class EngineShutdown {
   private final Node node;
   private final LossReport loss;
   private final RecipeScope recipes = new RecipeScope(this::isNodeThread);
-  private final Queue<AutoCloseable> ports = new ConcurrentLinkedQueue<>();
-
-  /// Services for joining nodes and operators; null if this node opens no port, or the transport
-  /// was given by the application, which then serves on it.
-  private volatile @Nullable MemberServices services;
+  private final Operations operations;
+  private final boolean snapshotAtStop;
 
   /// Called on the thread that starts the engine: a report names that place.
-  EngineShutdown(Node node) {
+  EngineShutdown(Node node, Operations operations, boolean snapshotAtStop) {
     this.node = node;
+    this.operations = operations;
+    this.snapshotAtStop = snapshotAtStop;
     this.loss =
         LossReport.of(
             "engine",
@@ -56,16 +52,6 @@ final class EngineShutdown {
     return recipes.newChild(this::isNodeThread);
   }
 
-  /// Closes these services before the node.
-  void serve(MemberServices opened) {
-    services = opened;
-  }
-
-  /// Closes this port before the node.
-  void closeFirst(AutoCloseable port) {
-    ports.add(port);
-  }
-
   /// Reports the engine if it is garbage collected before it is closed.
   void watch(EmbeddedNode engine) {
     loss.watch(engine);
@@ -74,19 +60,6 @@ final class EngineShutdown {
   void close() {
     loss.ended();
     recipes.close();
-    node.announceStop();
-    for (AutoCloseable port = ports.poll(); port != null; port = ports.poll()) {
-      try {
-        port.close();
-      } catch (Exception failure) {
-        System.getLogger(EngineShutdown.class.getName())
-            .log(System.Logger.Level.WARNING, "event=port-not-closed", failure);
-      }
-    }
-    MemberServices current = services;
-    if (current != null) {
-      current.close();
-    }
-    node.close();
+    operations.stop(node, snapshotAtStop && !isNodeThread());
   }
 }

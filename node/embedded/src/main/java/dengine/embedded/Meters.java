@@ -112,13 +112,17 @@ record Meters<T>(
 
   /// The distribution of a stage's durations from now on.
   void histogram(String name, String description, StageTimer stage) {
-    Timer timer =
-        Timer.builder(name)
-            .tags(tags)
-            .description(description)
-            .serviceLevelObjectives(LatencyBuckets.bounds())
-            .register(registry);
+    Timer timer = histogram(name, description);
     stage.listen(nanos -> timer.record(nanos, TimeUnit.NANOSECONDS));
+  }
+
+  /// A distribution of the durations that the caller records.
+  Timer histogram(String name, String description) {
+    return Timer.builder(name)
+        .tags(tags)
+        .description(description)
+        .serviceLevelObjectives(LatencyBuckets.bounds())
+        .register(registry);
   }
 
   private static <T> ToDoubleFunction<EmbeddedNode> reading(

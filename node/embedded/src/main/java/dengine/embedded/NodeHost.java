@@ -1,6 +1,7 @@
 package dengine.embedded;
 
 import dengine.engine.Node;
+import dengine.operations.Operations;
 import dengine.storage.StorageOptions;
 import dengine.tls.NodeCertificates;
 import java.util.Optional;
@@ -15,5 +16,6 @@ record NodeHost(
     Node node,
     ClusterView cluster,
     EngineShutdown shutdown,
+    Operations operations,
     Optional<StorageOptions> files,
     Optional<NodeCertificates> certificates) {}

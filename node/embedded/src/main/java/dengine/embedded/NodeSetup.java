@@ -13,26 +13,28 @@ import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
 import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.peer.MachineKind;
-import dengine.grpc.peer.PeerSecurity;
-import dengine.grpc.peer.TransportOptions;
 import dengine.machine.session.MachineName;
+import dengine.operations.Operations;
 import dengine.server.config.ServerConfig;
+import dengine.server.config.StateMachineKind;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Starts a node of any kind: finds the cluster, opens the storage and the port, starts the node
-/// and joins. The builders of [EmbeddedEngine] and [Replica] set the fields.
+/// The one path from settings to a running node, for the server, [EmbeddedEngine] and [Replica]. It
+/// finds the cluster, opens the storage and the ports, starts the node and joins. The builders set
+/// the fields.
 final class NodeSetup {
+  private static final System.Logger LOG = System.getLogger(EmbeddedNode.class.getName());
+  private static final ServerConfig DEFAULTS = ServerConfig.defaults();
 
   /// What differs between the kinds of node. The methods are called in this order.
   interface Contents<N extends EmbeddedNode> {
@@ -49,13 +51,16 @@ final class NodeSetup {
     void release();
   }
 
-  final EngineConfig config;
+  /// Takes precedence over [#settings] in all that it can hold.
+  EngineConfig config;
 
-  /// The source of [#config], if that is a configuration file.
-  @Nullable ServerConfig settings;
+  final ServerConfig settings;
 
   /// The warnings about settings that were logged during startup. The node's status repeats them.
-  final List<String> warnings = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
+
+  private final boolean fromSettings;
+  private String listenAddress;
 
   StorageOptions storageOptions = StorageOptions.DEFAULT;
   @Nullable StorageEngine storage;
@@ -64,99 +69,135 @@ final class NodeSetup {
   Clock clock = Clock.SYSTEM;
   Execution execution = Execution.THREADS;
   RandomGenerator random = new SplittableRandom();
-  Placement placement = Placement.DEFAULT;
+  Placement placement;
   boolean asksToJoin = true;
-  boolean autoUpgrade = true;
-  boolean autoRepair = true;
+  boolean autoUpgrade;
+  boolean autoRepair;
 
+  /// Adds the services that only a server has; null for an embedded node.
+  @Nullable BiConsumer<EmbeddedNode, Operations> server;
+
+  /// All settings that an [EngineConfig] cannot hold have their defaults.
   NodeSetup(EngineConfig config) {
-    this.config = Objects.requireNonNull(config, "config");
+    this(DEFAULTS, Objects.requireNonNull(config, "config"), false);
   }
 
   NodeSetup(ServerConfig settings) {
-    this(EngineConfig.from(settings));
+    this(settings, ServerSettings.translate(settings), true);
+  }
+
+  private NodeSetup(ServerConfig settings, EngineConfig config, boolean fromSettings) {
     this.settings = settings;
+    this.config = config;
+    this.fromSettings = fromSettings;
+    this.listenAddress =
+        fromSettings ? settings.listenAddress().toString() : config.self().address();
     this.autoUpgrade = settings.autoUpgrade();
     this.autoRepair = settings.autoRepair();
     this.placement = new Placement(settings.priority(), settings.zone().orElse(""));
   }
 
-  /// Reports the settings of the file that neither this node nor a server around it honors.
-  void checkSettings(boolean storesKeys) {
-    if (settings != null && serverPort().isEmpty()) {
-      warnings.addAll(UnsupportedSettings.check(settings, storesKeys));
+  /// A node that listens on its own address keeps doing so if that address changes.
+  void customize(UnaryOperator<EngineConfig> change) {
+    boolean atOwnAddress = listenAddress.equals(config.self().address());
+    config = Objects.requireNonNull(change.apply(config), "the customized configuration");
+    if (atOwnAddress) {
+      listenAddress = config.self().address();
     }
   }
 
-  /// The port that a server has opened for this node. Applications cannot supply one, because
-  /// [GrpcTransport] is internal.
-  private Optional<GrpcTransport> serverPort() {
-    return settings != null && transport instanceof GrpcTransport port
-        ? Optional.of(port)
-        : Optional.empty();
+  /// Rejects or reports the settings that this node cannot honor.
+  void checkSettings(boolean storesKeys) {
+    if (fromSettings) {
+      boolean servesClients = settings.serveClients().orElse(server != null);
+      UnsupportedSettings.check(settings, storesKeys, opensPort(), servesClients)
+          .forEach(this::warn);
+    }
+  }
+
+  /// Logs a warning about the settings, and adds it to the node's status.
+  void warn(String warning) {
+    LOG.log(System.Logger.Level.WARNING, warning);
+    warnings.add(warning);
+  }
+
+  private boolean opensPort() {
+    return transport == null && !config.self().address().isEmpty();
   }
 
   /// Starts the node. If that fails, the parts that were given are closed.
   <N extends EmbeddedNode> N start(Contents<N> contents) {
+    Operations operations = new Operations(settings, config.tls(), server != null);
     StorageEngine engine = storage;
-    Transport network = transport;
+    NodePort port = null;
     Node node = null;
+    EngineShutdown shutdown = null;
     try {
-      String machineName = contents.prepare();
-      var cluster = new ClusterJoin(config, machineName, storage, storageOptions);
-      if (asksToJoin) {
-        cluster.checkMachine();
+      String machine = contents.prepare();
+      operations.open();
+      var cluster = new ClusterJoin(config, machine, storage, storageOptions, settings);
+      EngineConfig located = cluster.locate(random, asksToJoin);
+      var identity = new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
+      if (server != null) {
+        // Its exit code reports a busy port first, and clients learn that it is starting.
+        port = NodePort.open(listenAddress, located, machine, operations.security(), memory);
+        port.grpc().expectCalls();
       }
-      EngineConfig located =
-          serverPort()
-              .map(port -> config.withClusterId(port.identity().clusterId()))
-              .orElseGet(() -> cluster.locate(random));
-      MetaStore.Identity identity =
-          new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
       if (engine == null) {
         engine = FileStorageEngine.open(located.dataDir(), identity, storageOptions);
       }
-      MachineName.requireOwner(machineName, engine, storage == null ? config.dataDir() : engine);
-      GrpcTransport own = null;
-      if (network == null && !located.self().address().isEmpty()) {
-        own = listen(located, identity, machineName);
-        network = own;
+      MachineName.requireOwner(machine, engine, storage == null ? config.dataDir() : engine);
+      if (port == null && opensPort()) {
+        port = NodePort.open(listenAddress, located, machine, operations.security(), memory);
       }
-      if (network instanceof GrpcTransport port && (own != null || settings != null)) {
-        located = addMembers(located, port);
+      if (port != null) {
+        located = port.introduceMembers(located, fromSettings, settings.memberPattern());
       }
+      located = cluster.chooseRole(located, engine);
+      Transport network = port == null ? transport : port.grpc();
       node = builder(located, identity, engine, contents.open(engine), network).start();
-      NodeHost host = host(located, node, network);
-      N started = contents.attach(host);
-      serve(started, own);
-      host.shutdown().watch(started);
+      boolean snapshotAtStop = port != null && settings.stateMachine() == StateMachineKind.MEMORY;
+      shutdown = new EngineShutdown(node, operations, snapshotAtStop);
+      N started = contents.attach(host(located, node, network, shutdown, operations));
+      shutdown.watch(started);
       LeaderChangeLogger.follow(started, network);
+      serve(started, operations, port);
       if (asksToJoin) {
-        var joining = new ClusterJoin(located, machineName, storage, storageOptions);
-        host.cluster().joined(joining.join(node, engine, network));
+        started.host().cluster().joined(cluster.join(located, node, engine, network));
       }
+      operations.finishStart();
       return started;
     } catch (Throwable failure) {
       if (node == null) {
-        release(network, engine, contents);
+        release(port == null ? transport : port.grpc(), engine, contents);
+        operations.release();
         throw failure;
       }
-      stop(node, node::close); // it closes what it was built with
+      Node running = node; // it closes what it was built with
+      stop(node, shutdown == null ? () -> operations.stop(running, false) : shutdown::close);
       throw failure;
     }
   }
 
-  /// @param port the port that this setup has opened, if any
-  private void serve(EmbeddedNode started, @Nullable GrpcTransport port) {
-    if (port == null) {
-      serverPort().ifPresent(shared -> shared.addConfigWarnings(warnings));
-      return;
+  private void serve(EmbeddedNode started, Operations operations, @Nullable NodePort port) {
+    EngineConfig running = started.config();
+    operations.start(
+        new Operations.Subject(
+            started.node(),
+            started.admin(),
+            started.lifecycle(),
+            started.keys(),
+            Optional.ofNullable(port).map(NodePort::grpc),
+            ServerSettings.serviceOptions(running),
+            port != null && fromSettings ? ServerSettings.members(running) : List.of(),
+            running.snapshots().writeBytesPerSecond()));
+    if (server != null) {
+      server.accept(started, operations);
+    } else if (operations.http().isPresent()) {
+      MetricsPage.serve(started, operations, this::warn);
     }
-    port.addConfigWarnings(warnings);
-    started.host().shutdown().serve(started.serveMembers(port));
-    for (String warning : port.warnings()) {
-      System.getLogger(EmbeddedNode.class.getName())
-          .log(System.Logger.Level.WARNING, "event=security-warning detail=\"{0}\"", warning);
+    if (port != null) {
+      port.finishStart(warnings);
     }
   }
 
@@ -173,14 +214,18 @@ final class NodeSetup {
     }
   }
 
-  private NodeHost host(EngineConfig located, Node node, @Nullable Transport network) {
-    ClusterView cluster =
-        new ClusterView(node, located.members(), located.raft().electionTimeout());
+  private NodeHost host(
+      EngineConfig located,
+      Node node,
+      @Nullable Transport network,
+      EngineShutdown shutdown,
+      Operations operations) {
     return new NodeHost(
         located,
         node,
-        cluster,
-        new EngineShutdown(node),
+        new ClusterView(node, located.members(), located.raft().electionTimeout()),
+        shutdown,
+        operations,
         storage == null ? Optional.of(storageOptions) : Optional.empty(),
         network instanceof GrpcTransport grpc ? grpc.certificates() : Optional.empty());
   }
@@ -209,38 +254,6 @@ final class NodeSetup {
                     .withPersistence(located.persistence())
                     .withSnapshots(located.snapshots()));
     return network == null ? builder : builder.transport(network);
-  }
-
-  /// Opens the port for peers and operators.
-  ///
-  /// @throws UncheckedIOException if the address cannot be listened on
-  private GrpcTransport listen(EngineConfig config, MetaStore.Identity identity, String machine) {
-    String address =
-        settings == null ? config.self().address() : settings.listenAddress().toString();
-    TransportOptions options =
-        TransportOptions.of(address, identity.clusterId(), identity.nodeId())
-            .withMachine(new MachineKind(machine, MachineName.tag(machine)))
-            .withCapacityFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
-    try {
-      return GrpcTransport.listen(options, PeerSecurity.of(config.tls()), memory);
-    } catch (IOException failure) {
-      throw new UncheckedIOException(failure);
-    }
-  }
-
-  /// Tells the port where the other members are.
-  ///
-  /// @return the configuration with the address that this node advertises
-  private EngineConfig addMembers(EngineConfig config, GrpcTransport port) {
-    for (MemberAddress member : config.members()) {
-      if (member.id() != config.nodeId()) {
-        port.peer(member.id(), member.address());
-        if (settings != null) {
-          port.fallback(member.id(), member.address());
-        }
-      }
-    }
-    return settings == null ? config : ServerSettings.reachableAt(settings, config, port.address());
   }
 
   private static void release(

@@ -38,6 +38,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -102,10 +103,30 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     return start(ServerConfig.builder().file(configFile), factory);
   }
 
+  /// Starts a low-level state machine from a TOML file; see
+  /// [#builder(EngineConfig, String, StateMachine)]. The replica closes the machine, also if it
+  /// cannot start.
+  ///
+  /// @throws ConfigException if the file or a variable is invalid; see also [Builder#start]
+  public static <M extends StateMachine> Replica<M, byte[], @Nullable Object> startWith(
+      Path configFile, String name, M machine) {
+    ServerConfig config;
+    try {
+      config = load(ServerConfig.builder().file(configFile));
+    } catch (ConfigException invalid) {
+      machine.close();
+      throw invalid;
+    }
+    return builder(config, name, machine).start();
+  }
+
   private static <M extends SimpleStateMachine<C, R>, C, R extends @Nullable Object>
       Replica<M, C, R> start(ServerConfigBuilder settings, Supplier<M> factory) {
-    ServerConfig config = settings.environment(System.getenv()).forReplica().build();
-    return Replica.<M, C, R>builder(config, factory).start();
+    return Replica.<M, C, R>builder(load(settings), factory).start();
+  }
+
+  private static ServerConfig load(ServerConfigBuilder settings) {
+    return settings.environment(System.getenv()).forReplica().build();
   }
 
   /// Returns a builder with the settings from a file; see [ServerConfig#load] and
@@ -132,6 +153,13 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   /// @param name identifies the kind of state machine, see [SimpleStateMachine#name]
   public static <M extends StateMachine> Builder<M, byte[], @Nullable Object> builder(
       EngineConfig config, String name, M machine) {
+    return new Builder<>(new NodeSetup(config), new MachineAccess.Direct<>(name, machine));
+  }
+
+  /// Like [#builder(EngineConfig, String, StateMachine)], with settings from a file, the
+  /// environment or code. The builder's methods override them.
+  public static <M extends StateMachine> Builder<M, byte[], @Nullable Object> builder(
+      ServerConfig config, String name, M machine) {
     return new Builder<>(new NodeSetup(config), new MachineAccess.Direct<>(name, machine));
   }
 
@@ -333,6 +361,12 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
       this.access = access;
     }
 
+    /// See [EmbeddedEngine.Builder#customize].
+    public Builder<M, C, R> customize(UnaryOperator<EngineConfig> change) {
+      setup.customize(change);
+      return this;
+    }
+
     /// Uses custom storage instead of files; see [EmbeddedEngine.Builder#storage].
     public Builder<M, C, R> storage(StorageEngine engine) {
       setup.storage = engine;
@@ -402,7 +436,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
 
     /// Starts the node. If that fails, the supplied components are closed.
     ///
-    /// @throws ConfigException if a setting in the file needs a server or the key-value store
+    /// @throws ConfigException if a setting applies only to the key-value store
     /// @throws IllegalArgumentException if a value of an [EngineConfig] applies only to the
     ///     key-value store
     /// @throws StorageException if the directory cannot be used, or holds the data of another kind

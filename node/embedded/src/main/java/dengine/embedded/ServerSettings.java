@@ -1,19 +1,21 @@
 package dengine.embedded;
 
 import dengine.engine.Persistence;
+import dengine.grpc.call.ServiceOptions;
 import dengine.kv.provider.StoreProvider;
+import dengine.server.config.ClusterMember;
 import dengine.server.config.ConfigException;
 import dengine.server.config.HostPort;
 import dengine.server.config.JoinSettings;
 import dengine.server.config.ServerConfig;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
-/// Applies a [ServerConfig] to a node, for servers and embedded nodes alike.
+/// Translates settings into the options of a node's parts.
 final class ServerSettings {
-
-  private static final System.Logger LOG = System.getLogger(ServerSettings.class.getName());
 
   private ServerSettings() {}
 
@@ -63,37 +65,24 @@ final class ServerSettings {
         .orElseThrow(() -> UnsupportedSettings.missingRocksDb(config));
   }
 
-  /// Replaces the address of a single node by the one at which it really listens: with port 0 in
-  /// its configuration the operating system chose one, and clients are sent to this address.
-  ///
-  /// A node whose own address in `initial_cluster` differs from `listen_address` keeps it: that
-  /// address goes into the log, and nodes that join use it.
-  static EngineConfig reachableAt(ServerConfig server, EngineConfig config, String address) {
-    boolean asked = server.members().getFirst().address().equals(server.listenAddress());
-    if (config.members().size() > 1 || !asked) {
-      return config;
-    }
-    return config.toBuilder()
-        .clusterId(config.effectiveClusterId())
-        .node(config.nodeId(), List.of(MemberAddress.voter(config.nodeId(), reachable(address))))
-        .build();
+  /// The configured members of a node that has a port.
+  static List<ClusterMember> members(EngineConfig config) {
+    return config.members().stream()
+        .map(m -> new ClusterMember(m.id(), HostPort.parse(m.address()), m.learner()))
+        .toList();
   }
 
-  /// An address at which other machines reach this one, in place of one that stands for every
-  /// interface: another node would find itself there.
-  private static String reachable(String address) {
-    HostPort listened = HostPort.parse(address);
-    if (!InetAddresses.isWildcard(listened.host())) {
-      return address;
-    }
-    String found = new HostPort(InetAddresses.ofThisMachine(), listened.port()).toString();
-    LOG.log(
-        System.Logger.Level.WARNING,
-        "event=address-chosen listen={0} address={1} detail=\"this address is advertised"
-            + " to peers and clients; to choose another, set cluster.initial_cluster to"
-            + " ID=host:port\"",
-        address,
-        found);
-    return found;
+  /// The defaults and limits for remote callers.
+  static ServiceOptions serviceOptions(EngineConfig config) {
+    ServiceOptions standard = ServiceOptions.DEFAULT;
+    Duration deadline = Collections.max(List.of(config.deadline(), Duration.ofMillis(1)));
+    return new ServiceOptions(
+        config.defaultReadPolicy(),
+        config.allowClientOverride(),
+        deadline,
+        Collections.max(List.of(deadline, standard.maxDeadline())),
+        standard.maxInFlight(),
+        standard.maxInFlightBytes(),
+        config.limits().maxValueBytes());
   }
 }

@@ -47,35 +47,21 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
     setup.checkSettings(true);
     if (machine != null) {
       applyLimits(machine);
-    } else if (setup.settings != null
-        && setup.settings.stateMachine() == StateMachineKind.ROCKSDB) {
+    } else if (setup.settings.stateMachine() == StateMachineKind.ROCKSDB) {
       provider = ServerSettings.findRocksDb(setup.settings);
       return MachineName.STORE;
     }
-    if (rocksDbMemory().isPresent()) {
-      warn(
+    if (setup.settings.rocksDbMemory().isPresent()) {
+      setup.warn(
           "storage.rocksdb_memory has no effect: it applies only to the store that"
               + " storage.state_machine = \"rocksdb\" opens");
     }
-    if (!linksSnapshots()) {
-      warn(
+    if (!setup.settings.rocksDbLinkSnapshots()) {
+      setup.warn(
           "storage.rocksdb_link_snapshots has no effect: it applies only to the store that"
               + " storage.state_machine = \"rocksdb\" opens");
     }
     return MachineName.STORE;
-  }
-
-  private boolean linksSnapshots() {
-    return setup.settings == null || setup.settings.rocksDbLinkSnapshots();
-  }
-
-  private void warn(String warning) {
-    System.getLogger(StoreContents.class.getName()).log(System.Logger.Level.WARNING, warning);
-    setup.warnings.add(warning);
-  }
-
-  private Optional<Long> rocksDbMemory() {
-    return setup.settings == null ? Optional.empty() : setup.settings.rocksDbMemory();
   }
 
   private void applyLimits(KeyValueStore machine) {
@@ -103,14 +89,14 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
               config.dataDir().resolve(STATE_DIRECTORY),
               config.limits(),
               setup.autoRepair,
-              rocksDbMemory(),
-              linksSnapshots());
+              setup.settings.rocksDbMemory(),
+              setup.settings.rocksDbLinkSnapshots());
       applyLimits(machine);
     }
     if (machine instanceof KvStore) {
-      MemoryWarnings.ofStore(config.limits(), config.history(), memory).forEach(this::warn);
+      MemoryWarnings.ofStore(config.limits(), config.history(), memory).forEach(setup::warn);
     }
-    MemoryWarnings.ofWatches(config.watch(), memory).forEach(this::warn);
+    MemoryWarnings.ofWatches(config.watch(), memory).forEach(setup::warn);
     GuardedStore guarded = new GuardedStore(machine);
     Watches watches = watches(machine);
     keepHistory(machine, watches);

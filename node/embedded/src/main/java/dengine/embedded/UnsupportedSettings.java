@@ -6,68 +6,94 @@ import dengine.server.config.ServerConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
-/// Reports the settings that an embedded node cannot honor. Those whose absence endangers neither
-/// data nor security only cause a warning, so that servers and applications can share a file. A
-/// setting that is spelled out with its default value is never reported.
+/// Reports the settings that a node cannot honor. One that only has nothing to act on causes a
+/// warning, so that different kinds of node can share a file. A setting that is spelled out with
+// its
+/// default value is never reported.
 final class UnsupportedSettings {
 
-  private static final System.Logger LOG = System.getLogger(UnsupportedSettings.class.getName());
-
+  private static final String SERVE_CLIENTS = "cluster.serve_clients";
+  private static final String LISTEN_ADDRESS = "cluster.listen_address";
   private static final String DEFAULT_POLICY = "raft.read_consistency.default_policy";
   private static final String CLIENT_OVERRIDE = "raft.read_consistency.allow_client_override";
-  private static final String NO_CLIENTS =
-      "it applies to network clients of a server; an application passes a ReadPolicy to each read";
+  private static final Set<String> FOR_REMOTE_CLIENTS =
+      Set.of(DEFAULT_POLICY, CLIENT_OVERRIDE, "monitoring.slow_request_threshold");
 
-  private static final Map<String, String> IGNORED =
-      Map.of(
-          "monitoring.http_address",
-          "only a server serves HTTP; an application can use EngineMetrics and lifecycle()",
-          "monitoring.slow_request_threshold",
-          "it applies to network clients of a server",
-          DEFAULT_POLICY,
-          NO_CLIENTS,
-          CLIENT_OVERRIDE,
-          NO_CLIENTS);
-
-  private static final Map<String, String> REJECTED =
-      Map.of(
-          "backup.directory",
-          "only a server takes scheduled backups; remove the setting, and use"
-              + " admin().saveSnapshot instead",
-          "security.audit_file",
-          "only a server writes this file; remove the setting, and configure the logger"
-              + " dengine.audit instead",
+  /// The settings that an [EngineConfig] has no component for, and prefixes of them.
+  private static final List<String> BEYOND_ENGINE_CONFIG =
+      List.of(
+          LISTEN_ADDRESS,
+          SERVE_CLIENTS,
+          "cluster.member_pattern",
+          "cluster.auto_",
+          "cluster.priority",
+          "cluster.zone",
+          "storage.state_machine",
+          "storage.rocksdb_",
+          "monitoring.",
+          "backup.",
           "security.administrator_file",
-          "only a server reads this file; remove the setting, and use admin().auth() instead");
+          "security.audit_file");
 
   private UnsupportedSettings() {}
 
-  /// Logs and returns the warnings of a configuration.
+  /// Returns the warnings of a configuration.
   ///
   /// @param storesKeys false for a [Replica]
+  /// @param opensPort false if the node has no address, or the application supplies its transport
   /// @throws ConfigException with every setting that must be removed
-  static List<String> check(ServerConfig config, boolean storesKeys) {
+  static List<String> check(
+      ServerConfig config, boolean storesKeys, boolean opensPort, boolean servesClients) {
     List<String> problems = new ArrayList<>();
     List<String> warnings = new ArrayList<>(config.warnings());
     for (EffectiveSetting setting : changed(config)) {
       String key = setting.key();
-      if (REJECTED.containsKey(key)) {
-        problems.add(describe(setting) + ": " + REJECTED.get(key));
-      } else if (!storesKeys && appliesOnlyToKeys(key)) {
+      boolean needsPort =
+          key.equals("security.audit_file") || (key.equals(SERVE_CLIENTS) && servesClients);
+      if (!storesKeys && (appliesOnlyToKeys(key) || (key.equals(SERVE_CLIENTS) && servesClients))) {
         problems.add(
             describe(setting) + ": applies only to the key-value store; remove it for a Replica");
-      } else if (IGNORED.containsKey(key) && (storesKeys || !key.equals(DEFAULT_POLICY))) {
+      } else if (needsPort && !opensPort) {
+        problems.add(
+            describe(setting)
+                + ": needs the node's own port; give the node an address, and no custom transport");
+      } else if (key.equals(LISTEN_ADDRESS) && !opensPort && !isOwnAddress(config)) {
+        warnings.add(describe(setting) + " has no effect: this node opens no port of its own");
+      } else if (FOR_REMOTE_CLIENTS.contains(key)
+          && !servesClients
+          && (storesKeys || !key.equals(DEFAULT_POLICY))) {
         // A replica applies the default policy to its own reads.
-        warnings.add(describe(setting) + " has no effect: " + IGNORED.get(key));
+        warnings.add(
+            describe(setting)
+                + " has no effect: it applies to remote clients, and cluster.serve_clients is off");
       }
     }
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);
     }
-    warnings.forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning));
     return warnings;
+  }
+
+  /// The warnings for [EngineConfig#from].
+  static List<String> lostInEngineConfig(ServerConfig config) {
+    return changed(config).stream()
+        .filter(setting -> BEYOND_ENGINE_CONFIG.stream().anyMatch(setting.key()::startsWith))
+        .filter(setting -> !setting.key().equals(LISTEN_ADDRESS) || !isOwnAddress(config))
+        .map(
+            setting ->
+                describe(setting)
+                    + " has no effect: an EngineConfig cannot hold it; pass the ServerConfig to"
+                    + " EmbeddedEngine.builder or Replica.builder instead")
+        .toList();
+  }
+
+  private static boolean isOwnAddress(ServerConfig config) {
+    return config.members().stream()
+        .anyMatch(
+            one -> one.id() == config.nodeId() && one.address().equals(config.listenAddress()));
   }
 
   static ConfigException missingRocksDb(ServerConfig config) {
@@ -88,6 +114,7 @@ final class UnsupportedSettings {
 
   private static boolean appliesOnlyToKeys(String key) {
     return key.equals(CLIENT_OVERRIDE)
+        || key.equals("security.administrator_file")
         || key.startsWith("raft.watch.")
         || key.startsWith("storage.")
         || (key.startsWith("limits.") && !key.equals("limits.max_request_size"));

@@ -4,36 +4,29 @@ import dengine.api.ClusterUnavailableException;
 import dengine.api.EngineStoppedException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
-import dengine.embedded.EngineMetrics;
 import dengine.embedded.LossReport;
+import dengine.embedded.PrometheusMeters;
 import dengine.engine.spi.StorageException;
 import dengine.etcd.EtcdServices;
-import dengine.grpc.admin.MemberStatuses;
-import dengine.grpc.auth.HttpCallers;
-import dengine.grpc.call.ServiceOptions;
+import dengine.etcd.json.HealthChecks;
 import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.peer.PeerSecurity;
-import dengine.grpc.peer.TransportOptions;
-import dengine.grpc.service.ClientServices;
-import dengine.grpc.service.MemberServices;
+import dengine.operations.ClusterReporter;
+import dengine.operations.Operations;
+import dengine.operations.ShutdownHook;
+import dengine.operations.http.HttpQuery;
+import dengine.operations.http.HttpReply;
 import dengine.raft.Membership;
-import dengine.server.backup.ScheduledBackups;
 import dengine.server.config.ServerConfig;
-import dengine.server.config.StateMachineKind;
-import dengine.server.http.HttpEndpoints;
-import dengine.server.http.HttpReply;
-import dengine.server.page.ClusterPage;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Tags;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// A node that runs as a server: it listens for peers and clients at one address.
@@ -50,54 +43,30 @@ public final class StandaloneEngine implements AutoCloseable {
 
   private final ServerConfig config;
   private final EmbeddedEngine engine;
-  private final ClientServices services;
-  private final EtcdServices etcd;
-  private final PrometheusMeterRegistry registry =
-      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-  private final EngineMetrics metrics;
-  private final ClusterReporter reporter;
-  private final ScheduledBackups backups;
-  private final BackgroundTasks background = new BackgroundTasks();
-  private final @Nullable HttpEndpoints http;
-  private final MemberStatuses statuses;
-  private final String address;
+  private final Services services;
   private final LossReport loss;
   private final AtomicBoolean closing = new AtomicBoolean();
 
-  private StandaloneEngine(
-      ServerConfig config,
-      GrpcTransport transport,
-      EmbeddedEngine engine,
-      @Nullable HttpEndpoints http) {
+  /// What a server has in addition to an embedded node: etcd's protocol, and metrics even without
+  /// an HTTP port. None of it may refer to the server, or its loss would never be noticed.
+  private record Services(String address, PrometheusMeters meters) {
+    static Services add(EmbeddedEngine engine, Operations operations) {
+      GrpcTransport port = operations.subject().port().orElseThrow();
+      if (operations.servesClients()) {
+        operations.closeBeforeNode(EtcdServices.on(port, engine, operations.subject().options()));
+      }
+      HealthChecks checks = new HealthChecks(engine);
+      operations.http().ifPresent(http -> http.serve("/health", query -> health(checks, query)));
+      return new Services(port.address(), PrometheusMeters.serve(engine));
+    }
+  }
+
+  private StandaloneEngine(ServerConfig config, EmbeddedEngine engine, Services services) {
     this.config = config;
     this.engine = engine;
-    this.services =
-        ClientServices.on(
-            transport,
-            engine.requests(),
-            new MemberServices.Member(
-                engine.admin(),
-                engine.lifecycle(),
-                engine::status,
-                engine.node()::replicas,
-                engine.client()),
-            serviceOptions(config));
-    this.etcd = EtcdServices.on(transport, engine, serviceOptions(config));
-    this.metrics = new EngineMetrics(engine);
-    metrics.bindTo(registry);
-    Tags node = Tags.of("node", String.valueOf(engine.nodeId()));
-    new ServerMetrics(node, services).bindTo(registry);
-    var latency = new RequestLatency(registry, node, engine.node(), config.slowRequestThreshold());
-    transport.requestCounter().onCompletion(latency);
-    this.reporter = new ClusterReporter(engine);
-    this.http = http;
-    this.backups = new ScheduledBackups(engine, config);
-    backups.bindTo(registry, node);
-    transport.addToStatus(backups::status);
-    this.statuses = new MemberStatuses(transport::dial);
-    this.address = transport.address();
+    this.services = services;
     this.loss = LossReport.of("server", engine.nodeId(), StandaloneEngine.class);
-    if (http == null) {
+    if (engine.httpAddress().isEmpty()) {
       // With HTTP there is more to release: the probes still report why the node has stopped.
       LossReport ended = loss;
       var _ = engine.terminated().whenComplete((_, _) -> ended.ended());
@@ -105,8 +74,20 @@ public final class StandaloneEngine implements AutoCloseable {
     loss.watch(this);
   }
 
-  /// The same as [EngineConfig#from]. An application that keeps its settings in a server's file
-  /// needs neither: see [EmbeddedEngine#startWith].
+  /// etcd also serves this on its metrics port, so probes that were written for it ask here.
+  private static HttpReply health(HealthChecks checks, HttpQuery query) {
+    Map<String, List<String>> parameters = new HashMap<>();
+    query.parameters().forEach((name, value) -> parameters.put(name, List.of(value)));
+    HealthChecks.Result result = checks.run("/health", parameters).join();
+    return new HttpReply(result.status(), result.type(), result.body());
+  }
+
+  /// The same as [EngineConfig#from].
+  ///
+  /// @deprecated Pass the settings to [EmbeddedEngine#builder(ServerConfig)], which honors all of
+  ///     them.
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static EngineConfig engineConfig(ServerConfig config) {
     return EngineConfig.from(config);
   }
@@ -120,63 +101,24 @@ public final class StandaloneEngine implements AutoCloseable {
   ///     in time
   /// @throws EngineStoppedException if the node stops itself before it has started
   public static StandaloneEngine start(ServerConfig config) {
-    config.warnings().forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning));
-    PeerSecurity security = PeerSecurity.of(config.tls());
-    HttpEndpoints http = null;
-    try {
-      if (config.httpAddress().isPresent()) {
-        http =
-            HttpEndpoints.listen(config.httpAddress().get(), security.certificates().orElse(null));
-        HealthProbes.serveWhileStarting(http);
-      }
-      return start(config, security, http);
-    } catch (RuntimeException | Error failure) {
-      if (http != null) {
-        http.close();
-      }
-      security.close();
-      throw failure;
-    }
+    AtomicReference<@Nullable Services> added = new AtomicReference<>();
+    EmbeddedEngine engine =
+        EmbeddedEngine.builder(config)
+            .asServer((node, operations) -> added.set(Services.add(node, operations)))
+            .start();
+    var server = new StandaloneEngine(config, engine, Objects.requireNonNull(added.get()));
+    server.logStart(); // scripts wait for this line and then use the HTTP port
+    return server;
   }
 
-  private static StandaloneEngine start(
-      ServerConfig config, PeerSecurity security, @Nullable HttpEndpoints http) {
-    GrpcTransport transport = listen(config, security);
-    transport.addConfigWarnings(config.warnings());
-    transport.expectCalls();
-    transport.server().expectServices(true); // a node that joins may take long to start
-    // The engine owns the transport from here on, and closes it if it cannot start.
-    EmbeddedEngine engine = EmbeddedEngine.builder(config).transport(transport).start();
-    StandaloneEngine server = null;
-    try {
-      server = new StandaloneEngine(config, transport, engine, http);
-      server.serveHttp(transport);
-      server.logStart(transport); // scripts wait for this line and then use the HTTP port
-      server.startReporting(transport);
-      return server;
-    } catch (RuntimeException failure) {
-      // A node that stops itself closes the transport, and the failure that follows hides why.
-      Optional<Throwable> cause = engine.node().condition().cause();
-      if (server == null) {
-        engine.close();
-      } else {
-        server.close();
-      }
-      throw cause.isEmpty()
-          ? failure
-          : new EngineStoppedException(
-              "the node stopped itself: " + cause.get().getMessage(), cause.get());
-    }
-  }
-
-  private void logStart(GrpcTransport transport) {
+  private void logStart() {
     LOG.log(
         System.Logger.Level.INFO,
         "event=started node={0} cluster={1} listen={2} members={3} data={4} persistence={5}"
             + " http={6} data_limit={7}",
         String.valueOf(config.nodeId()),
         Long.toHexString(engine.node().identity().clusterId()),
-        transport.address(),
+        address(),
         engine.node().membership().membership().equals(Membership.NONE)
             ? ServerConfig.text(config.members())
             : ClusterReporter.text(engine.admin().listMembers()),
@@ -184,45 +126,6 @@ public final class StandaloneEngine implements AutoCloseable {
         config.strategy(),
         httpAddress().orElse("none"),
         String.valueOf(engine.node().capacity().limitBytes()));
-    for (String warning : transport.warnings()) {
-      LOG.log(System.Logger.Level.WARNING, "event=security-warning detail=\"{0}\"", warning);
-    }
-  }
-
-  /// Neither reports nor HTTP routes may reference this object: it would never become
-  /// unreachable, and [LossReport] could not notice that the application lost it.
-  private void startReporting(GrpcTransport transport) {
-    reporter.start(background);
-    backups.start();
-    background.start("dengine-fullness", new QuotaWarner(engine.nodeId(), engine.node()::capacity));
-    MemberMoves moves = new MemberMoves(engine, transport, config.members());
-    if (moves.isNeeded()) {
-      background.start("dengine-moves", moves);
-    }
-    config
-        .administratorFile()
-        .ifPresent(file -> background.start("dengine-reset", new AdministratorReset(engine, file)));
-  }
-
-  private void serveHttp(GrpcTransport transport) {
-    if (http != null) {
-      new HealthProbes(engine).register(http);
-      EngineMetrics counted = metrics;
-      PrometheusMeterRegistry scraped = registry;
-      HttpCallers callers = services.httpCallers();
-      http.serve(
-          "/metrics",
-          query ->
-              callers
-                  .metricsRejection(query.authorization(), query.client().getHostAddress())
-                  .map(why -> HttpReply.text(401, why + "\n"))
-                  .orElseGet(() -> HttpReply.text(200, scrape(counted, scraped))));
-      new ClusterPage(
-              engine, callers, statuses, services::activity, config.tls().clientCertificates())
-          .register(http);
-    }
-    // Last, so that a client whose HTTP request has waited finds the metrics and probes ready.
-    transport.server().expectServices(false);
   }
 
   /// Runs a node until the process gets SIGTERM or SIGINT, or the node stops because of an error.
@@ -231,24 +134,15 @@ public final class StandaloneEngine implements AutoCloseable {
   /// @throws EngineStoppedException if the node stopped because it could no longer keep its
   ///     guarantees
   public static void run(ServerConfig config) {
-    try (StandaloneEngine server = start(config)) {
-      Thread closing = new Thread(server::close, "dengine-shutdown");
-      Runtime.getRuntime().addShutdownHook(closing);
-      server.awaitTermination();
-    }
+    StandaloneEngine server = start(config);
+    ShutdownHook.run(server.engine.node(), server::close);
   }
 
   /// Waits until the node has stopped.
   ///
   /// @throws EngineStoppedException if it stopped because of an error
   public void awaitTermination() {
-    try {
-      engine.terminated().join();
-    } catch (CompletionException e) {
-      Throwable cause = e.getCause() == null ? e : e.getCause();
-      String why = "node " + config.nodeId() + " stopped: " + cause.getMessage();
-      throw new EngineStoppedException(why, cause);
-    }
+    ShutdownHook.awaitTermination(engine.node());
   }
 
   /// The engine that this server runs.
@@ -258,28 +152,23 @@ public final class StandaloneEngine implements AutoCloseable {
 
   /// The address for clients on this machine: the configured host with the actual port.
   public String address() {
-    return address;
+    return services.address();
   }
 
   /// The HTTP address for health and metrics, if one is configured: the configured host with the
   /// actual port.
   public Optional<String> httpAddress() {
-    return Optional.ofNullable(http).map(HttpEndpoints::address);
+    return engine.httpAddress();
   }
 
   /// The metrics of the node and its process.
   public MeterRegistry metrics() {
-    return registry;
+    return services.meters().registry();
   }
 
   /// All metrics in Prometheus' text format.
   public String scrapeMetrics() {
-    return scrape(metrics, registry);
-  }
-
-  private static String scrape(EngineMetrics metrics, PrometheusMeterRegistry registry) {
-    metrics.refresh();
-    return registry.scrape();
+    return services.meters().scrape();
   }
 
   /// Completes when the node has stopped: normally after [#close], exceptionally after an error.
@@ -297,21 +186,7 @@ public final class StandaloneEngine implements AutoCloseable {
     if (graceful) {
       log("event=stopping");
     }
-    backups.close();
-    engine.node().announceStop();
-    if (graceful && config.stateMachine() == StateMachineKind.MEMORY) {
-      ShutdownSnapshot.takeIfUseful(engine.node());
-    }
-    background.close();
-    reporter.close();
-    statuses.close();
-    etcd.close();
-    services.close();
     engine.close();
-    if (http != null) {
-      http.close();
-    }
-    registry.close();
     if (graceful) {
       log("event=stopped");
     }
@@ -319,33 +194,5 @@ public final class StandaloneEngine implements AutoCloseable {
 
   private void log(String event) {
     LOG.log(System.Logger.Level.INFO, event + " node={0}", String.valueOf(config.nodeId()));
-  }
-
-  private static GrpcTransport listen(ServerConfig config, PeerSecurity security) {
-    long cluster = EmbeddedEngine.located(EngineConfig.from(config)).effectiveClusterId();
-    TransportOptions options =
-        TransportOptions.of(config.listenAddress().toString(), cluster, config.nodeId())
-            .withCapacityFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
-    try {
-      return GrpcTransport.listen(options, security);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e.getMessage(), e);
-    }
-  }
-
-  private static ServiceOptions serviceOptions(ServerConfig config) {
-    ServiceOptions standard = ServiceOptions.DEFAULT;
-    Duration longest =
-        config.defaultDeadline().compareTo(standard.maxDeadline()) > 0
-            ? config.defaultDeadline()
-            : standard.maxDeadline();
-    return new ServiceOptions(
-        config.defaultReadPolicy(),
-        config.allowClientOverride(),
-        config.defaultDeadline(),
-        longest,
-        standard.maxInFlight(),
-        standard.maxInFlightBytes(),
-        config.limits().maxValueBytes());
   }
 }

@@ -115,7 +115,7 @@ final class UnclosedServerTest {
 
   private static CompletableFuture<Void> startAndStopInside(ServerConfig config) {
     StandaloneEngine server = StandaloneEngine.start(config);
-    server.engine().close();
+    server.engine().node().close();
     return server.terminated();
   }
 

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 enum Layer {
   SDK("api recipes proto tls client"),
   CORE("raft engine storage kv rocksdb"),
-  NODE("grpc machine embedded etcd server cli spring"),
+  NODE("grpc machine operations embedded etcd server cli spring"),
   TESTING("testkit fixtures chaos bench");
 
   private final String names;

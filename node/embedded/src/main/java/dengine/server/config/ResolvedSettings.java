@@ -12,6 +12,7 @@ final class ResolvedSettings {
   private record Value<T>(T value, RawValue given) {}
 
   private final Map<String, Value<?>> values = new HashMap<>();
+  private final Map<String, Object> derived = new HashMap<>();
   private final List<String> problems;
 
   /// @param given the strongest value of each key
@@ -44,14 +45,22 @@ final class ResolvedSettings {
 
   /// The value given, or the default, if there is one.
   <T> Optional<T> optional(Setting<T> setting) {
-    Value<?> found = values.get(setting.key());
-    if (found == null) {
-      return setting.defaultValue();
-    }
-    // Only parse() fills the map, with values of the setting's own type.
+    Value<?> given = values.get(setting.key());
+    // Both maps hold only values of the setting's own type.
     @SuppressWarnings("unchecked")
-    T value = (T) found.value();
-    return Optional.of(value);
+    T value = (T) (given == null ? derived.get(setting.key()) : given.value());
+    return value == null ? setting.defaultValue() : Optional.of(value);
+  }
+
+  /// Whether the user has given a valid value.
+  boolean isGiven(Setting<?> setting) {
+    return values.containsKey(setting.key());
+  }
+
+  /// Sets a value that follows from `cluster.member_pattern`. It is not among the [#effective]
+  /// settings, so that a file that was printed from them suits every member.
+  <T> void derive(Setting<T> setting, T value) {
+    derived.put(setting.key(), value);
   }
 
   /// Reports a value that its type permits, but that conflicts with other settings.
@@ -94,7 +103,9 @@ final class ResolvedSettings {
   private <T> EffectiveSetting effective(Setting<T> setting) {
     return new EffectiveSetting(
         setting.key(),
-        optional(setting).map(setting.type()::toml).orElse(""),
+        derived.containsKey(setting.key())
+            ? ""
+            : optional(setting).map(setting.type()::toml).orElse(""),
         origin(setting),
         setting.meaning());
   }

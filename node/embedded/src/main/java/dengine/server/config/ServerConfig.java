@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// The validated configuration of a server, or of an embedded node that starts from a file.
+/// The validated settings of a node, whether it is a server or embedded in an application.
 /// `docs/configuration.md` describes each setting.
 ///
 /// @param nodeId this node's id
@@ -40,8 +40,7 @@ import org.jspecify.annotations.Nullable;
 ///     mistake
 /// @param tls the TLS settings for peer and client connections
 /// @param administratorFile name and password of a user who becomes an administrator
-/// @param auditFile where `dengine server` writes the audit log; an application configures the
-///     logger `dengine.audit` instead
+/// @param auditFile where the node writes the audit log
 /// @param keepsHistory whether the node records history from startup
 /// @param history the history retention limits
 public record ServerConfig(
@@ -134,6 +133,27 @@ public record ServerConfig(
   /// instead of stopping.
   public boolean autoRepair() {
     return value(Settings.AUTO_REPAIR).orElseThrow();
+  }
+
+  /// The setting `cluster.member_pattern`, with `initial_size` and `first_ordinal`.
+  public Optional<MemberPattern> memberPattern() {
+    return value(Settings.MEMBER_PATTERN)
+        .map(
+            address ->
+                new MemberPattern(
+                    address,
+                    value(Settings.INITIAL_SIZE).orElseThrow(),
+                    value(Settings.FIRST_ORDINAL).orElseThrow()));
+  }
+
+  /// The setting `cluster.serve_clients`; empty if the kind of node decides.
+  public Optional<Boolean> serveClients() {
+    return value(Settings.SERVE_CLIENTS);
+  }
+
+  /// The setting `cluster.join_timeout`.
+  public Duration joinTimeout() {
+    return value(Settings.JOIN_TIMEOUT).orElseThrow();
   }
 
   /// The setting `cluster.priority`.

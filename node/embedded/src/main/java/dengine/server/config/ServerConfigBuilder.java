@@ -34,6 +34,7 @@ public final class ServerConfigBuilder {
   private Map<String, RawValue> environment = new HashMap<>();
   private final Map<String, RawValue> program = new HashMap<>();
   private List<String> fileWarnings = List.of();
+  private String hostName = "";
   private boolean storesKeys = true;
 
   ServerConfigBuilder() {}
@@ -58,9 +59,11 @@ public final class ServerConfigBuilder {
         .orElse(this);
   }
 
-  /// Reads settings from environment variables `DENGINE__SECTION__KEY`.
+  /// Reads settings from environment variables `DENGINE__SECTION__KEY`. If they include
+  /// `HOSTNAME`, that is the host name for `cluster.member_pattern`.
   public ServerConfigBuilder environment(Map<String, String> variables) {
     environment = Environment.read(variables, problems);
+    hostName = variables.getOrDefault("HOSTNAME", "");
     return this;
   }
 
@@ -101,6 +104,7 @@ public final class ServerConfigBuilder {
     given.putAll(environment);
     given.putAll(program);
     ResolvedSettings values = new ResolvedSettings(given, problems);
+    OrdinalSettings.derive(values, hostName.isBlank() ? null : hostName.strip());
     List<ClusterMember> members = members(values);
     checkCombinations(values, members);
     if (!problems.isEmpty()) {

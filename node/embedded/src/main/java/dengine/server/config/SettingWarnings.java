@@ -28,6 +28,7 @@ final class SettingWarnings {
       found.checkUnit(Settings.JOIN_TIMEOUT);
     }
     found.checkHistory();
+    found.checkUnusedOrdinals();
     values
         .optional(Settings.BACKUP_DIRECTORY)
         .ifPresentOrElse(found::checkBackupDirectory, found::checkUnusedSchedule);
@@ -69,6 +70,14 @@ final class SettingWarnings {
               .formatted(given, given));
     } else if (given.matches("[0-9]+ *M")) {
       warn(setting, "means minutes, not months; write m for minutes, or d for days");
+    }
+  }
+
+  private void checkUnusedOrdinals() {
+    if (!values.isGiven(Settings.MEMBER_PATTERN)) {
+      Stream.of(Settings.INITIAL_SIZE, Settings.FIRST_ORDINAL)
+          .filter(setting -> !values.optional(setting).equals(setting.defaultValue()))
+          .forEach(setting -> warn(setting, "has no effect without cluster.member_pattern"));
     }
   }
 

@@ -64,6 +64,25 @@ final class Settings {
           "cluster.initial_cluster",
           InitialCluster.TYPE,
           "all initial members, including this node; by default this node alone");
+  static final Setting<String> MEMBER_PATTERN =
+      optional(
+          "cluster.member_pattern",
+          MemberPattern.TYPE,
+          "the address of every member; the node takes its ordinal from its host name, and"
+              + " bootstraps or joins the cluster by itself");
+  static final Setting<Integer> INITIAL_SIZE =
+      setting(
+          "cluster.initial_size",
+          wholeNumber(MemberPattern.MIN_SIZE, MemberPattern.MAX_SIZE),
+          3,
+          "with member_pattern, the number of members that bootstrap the cluster; the others join"
+              + " it");
+  static final Setting<Integer> FIRST_ORDINAL =
+      setting(
+          "cluster.first_ordinal",
+          wholeNumber(0, 1_000_000),
+          0,
+          "with member_pattern, the ordinal of the member that has id 1");
   static final Setting<List<HostPort>> JOIN =
       optional(
           "cluster.join",
@@ -87,6 +106,12 @@ final class Settings {
           timeSpan(Duration.ofMillis(100), Duration.ofHours(1)),
           Duration.ofSeconds(30),
           "how long a joining node waits to be accepted before startup fails");
+  static final Setting<Boolean> SERVE_CLIENTS =
+      optional(
+          "cluster.serve_clients",
+          ValueTypes.FLAG,
+          "whether the node serves remote clients at listen_address; by default a server does,"
+              + " and an embedded node does not");
   static final Setting<Boolean> AUTO_UPGRADE =
       flag(
           "cluster.auto_upgrade",
@@ -416,7 +441,7 @@ final class Settings {
           "limits.max_data_size",
           byteSize(1 << 20, 1L << 50),
           "the storage quota for all keys and values; by default 40% of the maximum heap,"
-              + " or 90% of the disk with rocksdb");
+              + " or with rocksdb what leaves 10% of the disk free");
 
   static final Setting<HostPort> HTTP_ADDRESS =
       optional(

@@ -31,7 +31,11 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -46,6 +50,10 @@ public final class JoinClient {
 
   private static final System.Logger LOGGER = System.getLogger(JoinClient.class.getName());
   private static final Duration LONGEST_CALL = Duration.ofSeconds(5);
+
+  /// A probe is not retried, and runs in a JVM that has only just started.
+  private static final Duration LONGEST_PROBE = Duration.ofSeconds(10);
+
   private static final long FIRST_WAIT_MILLIS = 50;
   private static final int MAX_DOUBLINGS = 5;
 
@@ -100,7 +108,61 @@ public final class JoinClient {
   public static Cluster find(
       List<String> seeds, PeerSecurity security, String machine, Duration timeout) {
     return new JoinClient(seeds, security, timeout)
-        .retry("looking-for-cluster", (channel, longest) -> ask(channel, machine, longest));
+        .retry(
+            "looking-for-cluster",
+            (channel, longest) -> cluster(channel, status(channel, longest), machine, longest));
+  }
+
+  /// Asks all addresses once, at the same time, for a cluster that has been bootstrapped.
+  ///
+  /// @return the cluster of the first node that responds and has data
+  /// @throws InvalidRequestException if that cluster runs another kind of state machine
+  /// @throws ClusterUnavailableException if a node responds, but denies this one access
+  public static Optional<Cluster> findExisting(
+      List<String> addresses, PeerSecurity security, String machine) {
+    Executor threads = task -> Thread.ofPlatform().daemon().name("dengine-search").start(task);
+    List<CompletableFuture<Optional<Cluster>>> responses =
+        addresses.stream()
+            .map(one -> CompletableFuture.supplyAsync(() -> probe(one, security, machine), threads))
+            .toList();
+    try {
+      return responses.stream().map(CompletableFuture::join).flatMap(Optional::stream).findFirst();
+    } catch (CompletionException failure) {
+      throw failure.getCause() instanceof RuntimeException cause ? cause : failure;
+    }
+  }
+
+  private static Optional<Cluster> probe(String address, PeerSecurity security, String machine) {
+    ManagedChannel channel = null;
+    try {
+      channel = connect(address, security, 0);
+      Deadline longest = Deadline.after(LONGEST_PROBE.toNanos(), TimeUnit.NANOSECONDS);
+      StatusResponse status = status(channel, longest);
+      return status.getLastIndex() == 0
+          ? Optional.empty()
+          : Optional.of(cluster(channel, status, machine, longest));
+    } catch (StatusRuntimeException failure) {
+      Status.Code code = failure.getStatus().getCode();
+      if (code == Status.Code.PERMISSION_DENIED || code == Status.Code.UNAUTHENTICATED) {
+        throw new ClusterUnavailableException(
+            "cannot tell whether a cluster exists: "
+                + address
+                + " said: "
+                + text(failure.getStatus()));
+      }
+      return Optional.empty();
+    } finally {
+      if (channel != null) {
+        channel.shutdownNow();
+      }
+    }
+  }
+
+  private static ManagedChannel connect(String address, PeerSecurity security, int attempt) {
+    return security
+        .secure(NettyChannelBuilder.forAddress(GrpcTransport.target(address)), attempt)
+        .proxyDetector(host -> null)
+        .build();
   }
 
   /// Joins the cluster. Returns when the node is a member.
@@ -144,11 +206,14 @@ public final class JoinClient {
         .retry("joining", (channel, longest) -> ask(channel, request, longest));
   }
 
-  private static Cluster ask(ManagedChannel channel, String machine, Deadline longest) {
-    StatusResponse status =
-        AdminGrpc.newBlockingStub(channel)
-            .withDeadline(longest)
-            .status(StatusRequest.getDefaultInstance());
+  private static StatusResponse status(ManagedChannel channel, Deadline longest) {
+    return AdminGrpc.newBlockingStub(channel)
+        .withDeadline(longest)
+        .status(StatusRequest.getDefaultInstance());
+  }
+
+  private static Cluster cluster(
+      ManagedChannel channel, StatusResponse status, String machine, Deadline longest) {
     JoinRequests.requireSameMachine(machine, status.getStateMachine());
     ClusterMembership members =
         ClusterManagementServiceGrpc.newBlockingStub(channel)
@@ -191,11 +256,7 @@ public final class JoinClient {
       // backoff.
       ManagedChannel channel = null;
       try {
-        channel =
-            security
-                .secure(NettyChannelBuilder.forAddress(GrpcTransport.target(asked)), attempts)
-                .proxyDetector(host -> null)
-                .build();
+        channel = connect(asked, security, attempts);
         long left = Math.min(LONGEST_CALL.toNanos(), deadline - System.nanoTime());
         return question.apply(channel, Deadline.after(left, TimeUnit.NANOSECONDS));
       } catch (StatusRuntimeException rejection) {

@@ -2,11 +2,13 @@ package dengine.grpc.auth;
 
 import dengine.kv.access.Caller;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 
 /// The audit log. It has one line per network call, with the user, origin, keys and result, but no
-/// values. The lines go to the logger `dengine.audit` at level `DEBUG`: there are none unless a
-/// logging configuration asks for them, as `dengine server` does with `security.audit_file`.
+/// values. The lines go to the open [AuditFile]s, and to the logger `dengine.audit` at level
+/// `DEBUG`. Like a logger, it belongs to the process and not to a node.
 public final class AuditLog {
 
   private static final System.Logger LOGGER = System.getLogger("dengine.audit");
@@ -14,11 +16,13 @@ public final class AuditLog {
   /// User names that need no quotes.
   private static final Pattern PLAIN = Pattern.compile("[\\p{L}\\p{N}._+@:*/-]*");
 
+  static final List<AuditFile> FILES = new CopyOnWriteArrayList<>();
+
   private AuditLog() {}
 
   /// Whether anybody reads it.
   public static boolean isOn() {
-    return LOGGER.isLoggable(System.Logger.Level.DEBUG);
+    return !FILES.isEmpty() || LOGGER.isLoggable(System.Logger.Level.DEBUG);
   }
 
   /// Records a call that was rejected before it reached a service.
@@ -34,9 +38,7 @@ public final class AuditLog {
   ///
   /// @param result `ok`, or why it was rejected
   public static void write(Caller caller, String origin, String call, String what, String result) {
-    // As one text: with arguments, logging libraries look for places in it where others would go.
-    LOGGER.log(
-        System.Logger.Level.DEBUG,
+    String line =
         "user="
             + (PLAIN.matcher(caller.user()).matches() ? caller : quoted(caller.user()))
             + " from="
@@ -46,7 +48,10 @@ public final class AuditLog {
             + " what="
             + what
             + " result="
-            + result);
+            + result;
+    // As one text: with arguments, logging libraries look for places in it where others would go.
+    LOGGER.log(System.Logger.Level.DEBUG, line);
+    FILES.forEach(file -> file.append(line));
   }
 
   /// Text in quotes, in which nothing ends a line or looks like another field.

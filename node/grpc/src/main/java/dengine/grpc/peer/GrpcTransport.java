@@ -39,6 +39,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +75,7 @@ public final class GrpcTransport implements Transport {
   private final Map<Integer, String> fallbacks = new ConcurrentHashMap<>();
   private final PeerLinks peerLinks = new PeerLinks(this::link);
   private final List<Supplier<StatusResponse>> statusParts = new CopyOnWriteArrayList<>();
+  private volatile @Nullable IntFunction<String> guesses;
   private volatile boolean sharesThread;
   private final DialledChannels dialled = new DialledChannels();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -267,6 +269,14 @@ public final class GrpcTransport implements Transport {
     fallbacks.put(id, address);
   }
 
+  /// Sets how to find a peer that is in none of the configurations that this node knows. A node
+  /// that was down while the cluster grew can then respond to a leader that joined meanwhile.
+  ///
+  /// @param addresses returns `host:port` for a node id
+  public void guessAddresses(IntFunction<String> addresses) {
+    guesses = addresses;
+  }
+
   /// The address at which a peer is currently connected, if it is.
   public Optional<String> connectedTo(int id) {
     PeerLink link = peerLinks.get(id);
@@ -370,7 +380,7 @@ public final class GrpcTransport implements Transport {
     if (link != null) {
       link.send(message);
     } else {
-      missingAddresses.dropped(to);
+      dropped(to);
     }
   }
 
@@ -380,7 +390,15 @@ public final class GrpcTransport implements Transport {
     if (link != null) {
       link.sendAll(messages);
     } else {
-      missingAddresses.dropped(to);
+      dropped(to);
+    }
+  }
+
+  private void dropped(int to) {
+    missingAddresses.dropped(to);
+    IntFunction<String> addresses = guesses;
+    if (addresses != null && to >= 1 && to != options.nodeId()) {
+      peer(to, addresses.apply(to));
     }
   }
 

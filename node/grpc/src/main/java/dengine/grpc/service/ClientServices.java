@@ -3,15 +3,12 @@ package dengine.grpc.service;
 import static io.grpc.ServerInterceptors.intercept;
 
 import dengine.engine.ReplicaStatus;
-import dengine.grpc.auth.HttpCallers;
 import dengine.grpc.call.EarlyHeadersInterceptor;
 import dengine.grpc.call.RemoteAddressInterceptor;
-import dengine.grpc.call.ServiceActivity;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.request.RequestPipelines;
-import dengine.kv.access.AccessRules;
 import dengine.kv.access.CallerAware;
 import dengine.kv.request.RequestService;
 import dengine.proto.client.RaftClientServiceGrpc;
@@ -31,7 +28,6 @@ public final class ClientServices implements AutoCloseable {
   private final MemberServices members;
   private final SessionService sessions;
   private final KeyWatches watches;
-  private final HttpCallers httpCallers;
   private final List<ServerServiceDefinition> forClients;
 
   /// Creates the services without registering them.
@@ -50,8 +46,6 @@ public final class ClientServices implements AutoCloseable {
     port.requests().includeWatches(watches::count);
     this.sessions = new SessionService(pipelines, options, port);
     CallerAware users = members.member.users();
-    this.httpCallers =
-        new HttpCallers(() -> users == null ? AccessRules.NONE : users.rules(), port.passwords());
     if (users != null) {
       users.whenRulesChange(() -> sessions.rulesChanged(users::rules));
     }
@@ -84,16 +78,6 @@ public final class ClientServices implements AutoCloseable {
     return Stream.concat(members.services.stream(), forClients.stream())
         .<BindableService>map(one -> () -> one)
         .toList();
-  }
-
-  /// Finds out who asks over HTTP.
-  public HttpCallers httpCallers() {
-    return httpCallers;
-  }
-
-  /// The requests served so far on this port, including those over etcd's protocol.
-  public ServiceActivity activity() {
-    return members.port.requests().activity();
   }
 
   /// Ends sessions once their in-flight commands are done, and all watches. New commands are

@@ -43,8 +43,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The gRPC services that every member offers, whatever its state machine: joining,
-/// administration, lifecycle and health. They serve no keys, so they are all that an embedded
-/// member registers.
+/// administration, lifecycle and health. They serve no keys, so they are all that a node without
+/// remote clients registers.
 public final class MemberServices implements AutoCloseable {
 
   /// The node behind the services.

@@ -290,7 +290,8 @@ final class SessionStream {
 
   private static String reason(Status status) {
     if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-      return "does not serve clients: it is an embedded engine, or not a d-engine server";
+      return "does not serve clients: it is an embedded engine without cluster.serve_clients,"
+          + " or not a d-engine server";
     }
     Throwable cause = status.getCause();
     String root = cause == null ? "" : String.valueOf(cause.getMessage());

@@ -1,0 +1,38 @@
+package dengine.embedded;
+
+import dengine.operations.Operations;
+import dengine.operations.http.HttpReply;
+import java.lang.reflect.InvocationTargetException;
+import java.util.function.Consumer;
+
+/// Serves `/metrics` on an embedded node if the application has Micrometer's Prometheus registry,
+/// which is an optional dependency.
+final class MetricsPage {
+  private static final String REGISTRY = "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
+  private static final String MISSING =
+      "/metrics needs the dependency io.micrometer:micrometer-registry-prometheus";
+
+  private MetricsPage() {}
+
+  static void serve(EmbeddedNode node, Operations operations, Consumer<String> warn) {
+    ClassLoader loader = MetricsPage.class.getClassLoader();
+    try {
+      Class.forName(REGISTRY, false, loader);
+    } catch (ClassNotFoundException | LinkageError missing) {
+      warn.accept("monitoring.http_address: " + MISSING);
+      operations.serveMetrics(() -> HttpReply.text(501, MISSING + "\n"));
+      return;
+    }
+    try {
+      // By name, so that no class that every node loads refers to Micrometer.
+      var unused =
+          Class.forName("dengine.embedded.PrometheusMeters", true, loader)
+              .getMethod("serve", EmbeddedNode.class)
+              .invoke(null, node);
+    } catch (InvocationTargetException failure) {
+      throw new IllegalStateException("cannot register the metrics", failure.getCause());
+    } catch (ReflectiveOperationException failure) {
+      throw new LinkageError("the dengine artifact is incomplete", failure);
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package dengine.embedded;
+
+import dengine.engine.spi.MemoryBudget;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.MachineKind;
+import dengine.grpc.peer.PeerSecurity;
+import dengine.grpc.peer.TransportOptions;
+import dengine.machine.session.MachineName;
+import dengine.server.config.HostPort;
+import dengine.server.config.MemberPattern;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Optional;
+
+/// Opens the port at which a node serves its peers, operators and clients.
+///
+/// @param listenAddress as configured, so its port may be 0
+record NodePort(GrpcTransport grpc, String listenAddress) {
+  private static final System.Logger LOG = System.getLogger(EmbeddedNode.class.getName());
+
+  /// Until [#finishStart], calls of services that are not registered yet are told to retry.
+  ///
+  /// @param config with the cluster's id
+  /// @throws UncheckedIOException if the address cannot be listened on
+  static NodePort open(
+      String address,
+      EngineConfig config,
+      String machine,
+      PeerSecurity security,
+      MemoryBudget memory) {
+    TransportOptions options =
+        TransportOptions.of(address, config.effectiveClusterId(), config.nodeId())
+            .withMachine(new MachineKind(machine, MachineName.tag(machine)))
+            .withCapacityFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
+    try {
+      GrpcTransport grpc = GrpcTransport.listen(options, security, memory);
+      grpc.server().expectServices(true);
+      return new NodePort(grpc, address);
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure.getMessage(), failure);
+    }
+  }
+
+  /// Tells the transport where the other members are.
+  ///
+  /// @param mayHaveMoved whether the configured addresses are also tried if the log has others
+  /// @return the configuration with the address that this node advertises
+  EngineConfig introduceMembers(
+      EngineConfig config, boolean mayHaveMoved, Optional<MemberPattern> pattern) {
+    for (MemberAddress member : config.members()) {
+      if (member.id() != config.nodeId()) {
+        grpc.peer(member.id(), member.address());
+        if (mayHaveMoved) {
+          grpc.fallback(member.id(), member.address());
+        }
+      }
+    }
+    pattern.ifPresent(all -> grpc.guessAddresses(id -> all.addressOf(id).toString()));
+    return advertise(config);
+  }
+
+  /// A node that knows only its listen address advertises the port that it really got, and a host
+  /// that others can reach. Any other address was chosen by the user, and stays.
+  private EngineConfig advertise(EngineConfig config) {
+    if (config.members().size() > 1 || !config.self().address().equals(listenAddress)) {
+      return config;
+    }
+    String host = HostPort.parse(listenAddress).host();
+    boolean wildcard = InetAddresses.isWildcard(host);
+    String address =
+        new HostPort(wildcard ? InetAddresses.ofThisMachine() : host, grpc.port()).toString();
+    if (wildcard) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=address-chosen listen={0} address={1} detail=\"this address is advertised"
+              + " to peers and clients; to choose another, set cluster.initial_cluster to"
+              + " ID=host:port\"",
+          grpc.address(),
+          address);
+    }
+    return config.toBuilder()
+        .node(config.nodeId(), List.of(MemberAddress.voter(config.nodeId(), address)))
+        .build();
+  }
+
+  /// Declares that all services are registered.
+  void finishStart(List<String> configWarnings) {
+    grpc.addConfigWarnings(configWarnings);
+    grpc.server().expectServices(false);
+    for (String warning : grpc.warnings()) {
+      LOG.log(System.Logger.Level.WARNING, "event=security-warning detail=\"{0}\"", warning);
+    }
+  }
+}

@@ -1,0 +1,84 @@
+package dengine.embedded;
+
+import dengine.grpc.call.ServiceActivity;
+import dengine.grpc.call.TimedRequest;
+import dengine.operations.Operations;
+import dengine.operations.RequestLatency;
+import dengine.operations.backup.ScheduledBackups;
+import io.micrometer.core.instrument.Timer;
+import java.util.concurrent.TimeUnit;
+
+/// The meters of remote requests and scheduled backups, on a node that has them.
+final class OperationsMeters {
+  private static final String SECONDS = "seconds";
+
+  private OperationsMeters() {}
+
+  static void bind(Meters<EmbeddedNode> meters) {
+    Operations operations = meters.node().host().operations();
+    operations.latency().ifPresent(latency -> bindRequests(meters, latency));
+    if (operations.backups().isPresent()) {
+      bindBackups(meters.of(node -> node.host().operations().backups().orElseThrow()));
+    }
+  }
+
+  private static void bindRequests(Meters<EmbeddedNode> meters, RequestLatency latency) {
+    meters.counter(
+        "dengine.client.requests",
+        "client reads and writes received over the network",
+        node -> activity(node).requests());
+    meters.timer(
+        "dengine.client.writes",
+        "number of acknowledged writes, and their total time from arrival to acknowledgement",
+        node -> activity(node).writes(),
+        node -> activity(node).writeNanos());
+    meters.counter(
+        "dengine.request.slow",
+        "requests that took longer than `monitoring.slow_request_threshold`",
+        node -> node.host().operations().latency().orElseThrow().slowRequests());
+    Timers own = Timers.of(meters.tagged("protocol", "native"));
+    Timers etcd = Timers.of(meters.tagged("protocol", "etcd"));
+    latency.listen(
+        (request, nanos) ->
+            (request.protocol() == TimedRequest.Protocol.ETCD ? etcd : own).record(request, nanos));
+  }
+
+  private static ServiceActivity activity(EmbeddedNode node) {
+    return node.host().operations().subject().port().orElseThrow().requestCounter().activity();
+  }
+
+  private record Timers(Timer reads, Timer writes) {
+    static Timers of(Meters<EmbeddedNode> meters) {
+      return new Timers(
+          timer(meters.tagged("kind", "read")), timer(meters.tagged("kind", "write")));
+    }
+
+    private static Timer timer(Meters<EmbeddedNode> meters) {
+      return meters.histogram(
+          "dengine.request.duration",
+          "time to serve a request, successful or not, by protocol (native, etcd) and kind"
+              + " (read, write)");
+    }
+
+    void record(TimedRequest request, long nanos) {
+      (request.isWrite() ? writes : reads).record(nanos, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private static void bindBackups(Meters<ScheduledBackups> backups) {
+    backups.gauge(
+        "dengine.backup.age",
+        SECONDS,
+        "age of the last good scheduled backup, or the uptime if there is none",
+        schedule -> schedule.age().toMillis() / 1e3);
+    backups.gauge(
+        "dengine.backup.interval",
+        SECONDS,
+        "time between scheduled backups; 0 if they are off",
+        schedule -> schedule.interval().toMillis() / 1e3);
+    backups.counter(
+        "dengine.backup.failures",
+        "failed attempts to take a scheduled backup or to delete old ones",
+        ScheduledBackups::failures);
+  }
+}

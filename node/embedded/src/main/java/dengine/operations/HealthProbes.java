@@ -1,0 +1,115 @@
+package dengine.operations;
+
+import dengine.api.Admin;
+import dengine.api.Lifecycle;
+import dengine.api.Member;
+import dengine.api.NodeState;
+import dengine.engine.Node;
+import dengine.engine.NodeException;
+import dengine.operations.http.HttpEndpoints;
+import dengine.operations.http.HttpReply;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+
+/// The HTTP health probes: whether a node is alive, is ready, and is the leader or a follower. For
+/// supervisors, load balancers and Kubernetes.
+record HealthProbes(Node node, Admin admin, Lifecycle lifecycle) {
+
+  static final HttpReply STARTING = HttpReply.no("phase=starting");
+
+  /// Longest wait for a majority to confirm that this node leads.
+  private static final Duration CONFIRMATION = Duration.ofSeconds(1);
+
+  /// Serves the probes while the node starts, which takes long when it joins a cluster: alive, not
+  /// ready.
+  static void serveWhileStarting(HttpEndpoints http) {
+    http.serve("/livez", unused -> HttpReply.yes("phase=starting"));
+    for (String path : List.of("/", "/readyz", "/primary", "/replica", "/metrics")) {
+      http.serve(path, unused -> STARTING);
+    }
+  }
+
+  /// Responds with the state of this node from now on.
+  void register(HttpEndpoints http) {
+    http.serve("/livez", unused -> live());
+    http.serve("/readyz", unused -> ready(now()));
+    http.serve("/primary", unused -> primary());
+    http.serve("/replica", unused -> replica());
+  }
+
+  private NodeState now() {
+    return lifecycle.state();
+  }
+
+  /// Liveness: fails only when the node has stopped because of an error, so that restarting the
+  /// process helps. A node that is shutting down counts as alive: killing it would only cost the
+  /// cluster an election.
+  private HttpReply live() {
+    NodeState now = now();
+    return now.cause()
+        .map(why -> HttpReply.no("stopped: " + why))
+        .orElseGet(() -> HttpReply.yes(text(now)));
+  }
+
+  /// Readiness: whether the node takes calls.
+  private HttpReply ready(NodeState now) {
+    if (admin.isDraining()) {
+      return HttpReply.no("draining " + text(now));
+    }
+    return now.isServing() ? unlessBehind(now) : HttpReply.no(text(now));
+  }
+
+  private HttpReply unlessBehind(NodeState now) {
+    return lifecycle
+        .notReadyReason()
+        .map(reason -> HttpReply.no(reason + ": " + text(now)))
+        .orElseGet(() -> HttpReply.yes(text(now)));
+  }
+
+  /// Whether this node is the leader and no other node can be at this moment. A leader that was cut
+  /// off from the cluster may not have noticed yet that another one was elected, so it must hold
+  /// its lease or get a confirmation from a majority (ReadIndex).
+  private HttpReply primary() {
+    NodeState now = now();
+    if (!now.isLeader()) {
+      return HttpReply.no(text(now));
+    }
+    long term = node.leaseTerm();
+    if (term == 0 || !node.stillHasLease(term)) {
+      try {
+        node.awaitReadable(CONFIRMATION);
+      } catch (NodeException unconfirmed) {
+        return HttpReply.no(
+            "a majority has not confirmed that this node is the leader: "
+                + unconfirmed.getMessage());
+      }
+    }
+    return unlessBehind(now);
+  }
+
+  /// Whether the node is ready, as a follower or learner.
+  private HttpReply replica() {
+    NodeState now = now();
+    boolean replica =
+        now.role()
+            .filter(role -> role == Member.Role.FOLLOWER || role == Member.Role.LEARNER)
+            .isPresent();
+    return replica ? ready(now) : HttpReply.no(text(now));
+  }
+
+  private static String text(NodeState now) {
+    return "phase="
+        + lower(now.phase())
+        + " role="
+        + now.role().map(HealthProbes::lower).orElse("none")
+        + " term="
+        + now.term()
+        + " leader="
+        + now.leader().map(leader -> String.valueOf(leader.id())).orElse("none");
+  }
+
+  private static String lower(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT);
+  }
+}

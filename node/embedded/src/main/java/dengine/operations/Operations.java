@@ -1,0 +1,282 @@
+package dengine.operations;
+
+import dengine.api.Admin;
+import dengine.api.Lifecycle;
+import dengine.engine.Node;
+import dengine.grpc.admin.MemberStatuses;
+import dengine.grpc.auth.AuditFile;
+import dengine.grpc.auth.HttpCallers;
+import dengine.grpc.auth.PasswordAuthenticator;
+import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.PeerSecurity;
+import dengine.grpc.service.ClientServices;
+import dengine.grpc.service.MemberServices;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.CallerAware;
+import dengine.operations.backup.ScheduledBackups;
+import dengine.operations.console.ClusterPage;
+import dengine.operations.console.StoreAccess;
+import dengine.operations.http.HttpEndpoints;
+import dengine.operations.http.HttpReply;
+import dengine.server.config.ClusterMember;
+import dengine.server.config.ServerConfig;
+import dengine.tls.NodeTls;
+import java.io.UncheckedIOException;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Starts and stops what the settings ask for around a node. Nothing here may refer to the
+/// application's node object, or a node that the application has lost would never be reported.
+///
+/// One thread starts it; any thread may then read or close it.
+public final class Operations {
+  private static final System.Logger LOG = System.getLogger(Operations.class.getName());
+
+  /// A running node.
+  ///
+  /// @param keys empty for a replica
+  /// @param port empty if the node has no address, or the application supplied its transport
+  /// @param options the defaults and limits for remote callers
+  /// @param configuredMembers the members whose addresses the settings may correct
+  /// @param backupRate the limit for writing a backup, in bytes per second
+  public record Subject(
+      Node node,
+      Admin admin,
+      Lifecycle lifecycle,
+      Optional<StoreAccess> keys,
+      Optional<GrpcTransport> port,
+      ServiceOptions options,
+      List<ClusterMember> configuredMembers,
+      long backupRate) {}
+
+  private final ServerConfig settings;
+  private final NodeTls tls;
+  private final boolean isServer;
+
+  // The three stages of a shutdown. In each, what was opened last is closed first.
+  private final Deque<AutoCloseable> whileServing = new ConcurrentLinkedDeque<>();
+  private final Deque<AutoCloseable> beforeNode = new ConcurrentLinkedDeque<>();
+  private final Deque<AutoCloseable> afterNode = new ConcurrentLinkedDeque<>();
+
+  private @Nullable PeerSecurity security;
+  private @Nullable HttpEndpoints http;
+  private @Nullable Subject subject;
+  private @Nullable HttpCallers callers;
+  private @Nullable RequestLatency latency;
+  private @Nullable ScheduledBackups backups;
+
+  /// Opens nothing yet.
+  public Operations(ServerConfig settings, NodeTls tls, boolean isServer) {
+    this.settings = settings;
+    this.tls = tls;
+    this.isServer = isServer;
+  }
+
+  /// Opens the audit file and the HTTP port. The probes report that the node is starting, which may
+  /// take long if it joins a cluster.
+  ///
+  /// @throws UncheckedIOException if either cannot be opened
+  public void open() {
+    settings.auditFile().ifPresent(file -> afterNode.push(AuditFile.open(file)));
+    if (settings.httpAddress().isPresent()) {
+      http =
+          HttpEndpoints.listen(
+              settings.httpAddress().get(), security().certificates().orElse(null));
+      afterNode.push(http);
+      HealthProbes.serveWhileStarting(http);
+      if (isServer) {
+        http.serve("/health", unused -> HealthProbes.STARTING);
+      }
+    }
+  }
+
+  /// The certificates, which all ports share. They are loaded on first use.
+  public PeerSecurity security() {
+    if (security == null) {
+      security = PeerSecurity.of(tls);
+      afterNode.push(security);
+    }
+    return security;
+  }
+
+  /// Serves a node that is running, but may still have to join its cluster.
+  public void start(Subject running) {
+    subject = running;
+    Node node = running.node();
+    Admin admin = running.admin();
+    if (isServer || settings.backupDirectory().isPresent()) {
+      ScheduledBackups schedule = new ScheduledBackups(node, admin, settings, running.backupRate());
+      backups = schedule;
+      whileServing.push(schedule);
+      running.port().ifPresent(port -> port.addToStatus(schedule::status));
+    }
+    running.port().ifPresent(port -> serveGrpc(running, port));
+    if (http != null) {
+      serveHttp(running, http);
+    }
+  }
+
+  /// Starts the background work, once the node is a member of its cluster.
+  public void finishStart() {
+    Subject running = subject();
+    Node node = running.node();
+    Admin admin = running.admin();
+    BackgroundTasks background = new BackgroundTasks();
+    beforeNode.push(background);
+    backups().ifPresent(ScheduledBackups::start);
+    running.port().ifPresent(port -> report(running, port, background));
+    settings
+        .administratorFile()
+        .ifPresent(
+            file -> background.start("dengine-reset", new AdministratorReset(node, admin, file)));
+    node.beforeTermination(background::close);
+    if (http != null) {
+      new HealthProbes(node, admin, running.lifecycle()).register(http);
+    }
+  }
+
+  private void serveGrpc(Subject running, GrpcTransport port) {
+    Node node = running.node();
+    CallerAware users = running.keys().map(StoreAccess::users).orElse(null);
+    var member =
+        new MemberServices.Member(
+            running.admin(), running.lifecycle(), node::status, node::replicas, users);
+    if (isServer || servesClients()) {
+      latency = new RequestLatency(node, settings.slowRequestThreshold());
+      port.requestCounter().onCompletion(latency);
+    }
+    beforeNode.push(
+        servesClients() && running.keys().isPresent()
+            ? ClientServices.on(port, running.keys().get().requests(), member, running.options())
+            : MemberServices.on(port, member, running.options()));
+  }
+
+  private void report(Subject running, GrpcTransport port, BackgroundTasks background) {
+    Node node = running.node();
+    ClusterReporter reporter = new ClusterReporter(node, running.admin(), running.lifecycle());
+    beforeNode.push(reporter);
+    reporter.start(background);
+    if (running.keys().isPresent()) {
+      background.start("dengine-fullness", new QuotaWarner(node.id(), node::capacity));
+    }
+    MemberMoves moves = new MemberMoves(node, running.admin(), port, running.configuredMembers());
+    if (moves.isNeeded()) {
+      background.start("dengine-moves", moves);
+    }
+  }
+
+  private void serveHttp(Subject running, HttpEndpoints routes) {
+    Optional<CallerAware> users = running.keys().map(StoreAccess::users);
+    callers =
+        new HttpCallers(
+            () -> users.map(CallerAware::rules).orElse(AccessRules.NONE),
+            running
+                .port()
+                .map(GrpcTransport::passwords)
+                .orElseGet(() -> new PasswordAuthenticator(System::nanoTime)));
+    if (running.port().isEmpty()) {
+      String why = "the console needs a node that listens on its own address\n";
+      routes.serve("/", unused -> HttpReply.text(501, why));
+      return;
+    }
+    GrpcTransport port = running.port().get();
+    MemberStatuses statuses = new MemberStatuses(port::dial);
+    beforeNode.push(statuses);
+    new ClusterPage(
+            running.node(),
+            running.admin(),
+            running.keys(),
+            callers,
+            statuses,
+            port.requestCounter()::activity,
+            tls.clientCertificates())
+        .register(routes);
+  }
+
+  /// Serves `/metrics` to those who may see them, if there is an HTTP port.
+  public void serveMetrics(Supplier<HttpReply> scrape) {
+    HttpCallers permissions = callers;
+    if (http == null || permissions == null) {
+      return;
+    }
+    http.serve(
+        "/metrics",
+        query ->
+            permissions
+                .metricsRejection(query.authorization(), query.client().getHostAddress())
+                .map(why -> HttpReply.text(401, why + "\n"))
+                .orElseGet(scrape));
+  }
+
+  /// Whether the node's port serves remote clients.
+  public boolean servesClients() {
+    return settings.serveClients().orElse(isServer);
+  }
+
+  /// The node, once it has started.
+  public Subject subject() {
+    return Objects.requireNonNull(subject, "the node has not started");
+  }
+
+  /// The HTTP port, if one is configured.
+  public Optional<HttpEndpoints> http() {
+    return Optional.ofNullable(http);
+  }
+
+  /// The latency of remote requests; empty on an embedded node that serves none.
+  public Optional<RequestLatency> latency() {
+    return Optional.ofNullable(latency);
+  }
+
+  /// The backup schedule; empty on an embedded node that takes no backups.
+  public Optional<ScheduledBackups> backups() {
+    return Optional.ofNullable(backups);
+  }
+
+  /// Closes this service before the node, and before the services that were opened earlier.
+  public void closeBeforeNode(AutoCloseable service) {
+    beforeNode.push(service);
+  }
+
+  /// Closes this resource after the node.
+  public void closeAfterNode(AutoCloseable resource) {
+    afterNode.push(resource);
+  }
+
+  /// Stops everything in order, and the node in between. The probes report the shutdown until the
+  /// node has stopped.
+  ///
+  /// @param snapshotFirst whether a snapshot may be taken to shorten the next start
+  public void stop(Node node, boolean snapshotFirst) {
+    closeAll(whileServing);
+    boolean graceful = !node.condition().isEnding();
+    node.announceStop();
+    if (graceful && snapshotFirst) {
+      ShutdownSnapshot.takeIfUseful(node);
+    }
+    closeAll(beforeNode);
+    node.close();
+    closeAll(afterNode);
+  }
+
+  /// Releases what was opened for a node that could not be started.
+  public void release() {
+    closeAll(afterNode);
+  }
+
+  private static void closeAll(Deque<AutoCloseable> stage) {
+    for (AutoCloseable next = stage.poll(); next != null; next = stage.poll()) {
+      try {
+        next.close();
+      } catch (Exception failure) {
+        LOG.log(System.Logger.Level.WARNING, "event=port-not-closed", failure);
+      }
+    }
+  }
+}

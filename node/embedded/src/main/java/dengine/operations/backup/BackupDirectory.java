@@ -1,0 +1,180 @@
+package dengine.operations.backup;
+
+import dengine.engine.file.PortableFiles;
+import dengine.engine.spi.StorageException;
+import dengine.storage.Disk;
+import dengine.storage.SnapshotFile;
+import java.io.File;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/// One node's backups in a directory that other nodes and applications may also use. Only files
+/// named `dengine-TIME-OWNER.snap` are ever deleted.
+///
+/// @param owner identifies the node in file names
+/// @param freeBytes returns the free space of a directory
+record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) {
+  /// Space to leave free, in addition to the space for one snapshot. The directory may share a disk
+  /// with the Raft log, and a node stops if it cannot write its log.
+  static final long RESERVED_BYTES = 256L << 20;
+
+  private static final System.Logger LOG = System.getLogger(BackupDirectory.class.getName());
+  private static final String PREFIX = "dengine-";
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  /// Writes the content of a backup.
+  interface Content {
+    void writeTo(FileChannel file) throws IOException;
+  }
+
+  BackupDirectory(Path path, String owner) {
+    this(path, owner, BackupDirectory::usableBytes);
+  }
+
+  /// Some network file systems report no size at all.
+  private static long usableBytes(Path directory) {
+    File file = directory.toFile();
+    return file.getTotalSpace() == 0 ? Long.MAX_VALUE : file.getUsableSpace();
+  }
+
+  /// Adds the cluster id to the file names if this node is new to a directory that holds another
+  /// cluster's backups. Otherwise the files of a restore drill would look like production's.
+  BackupDirectory forCluster(long clusterId) throws IOException {
+    var labeled =
+        new BackupDirectory(path, owner + "-cluster-" + Long.toHexString(clusterId), freeBytes);
+    if (Files.notExists(path) || !newestFirst().isEmpty()) {
+      return this;
+    }
+    if (!labeled.newestFirst().isEmpty()) {
+      return labeled;
+    }
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(path, PREFIX + "*Z-node*.snap")) {
+      for (Path file : files) {
+        if (mayBeForeign(file, clusterId)) {
+          return labeled;
+        }
+      }
+    }
+    return this;
+  }
+
+  private static boolean mayBeForeign(Path file, long clusterId) {
+    try (SnapshotFile snapshot = SnapshotFile.open(Disk.system(), file)) {
+      return snapshot.clusterId() != clusterId;
+    } catch (StorageException unreadable) {
+      return Files.exists(file); // it may be another user's, or have just been rotated out
+    }
+  }
+
+  Path file(Instant time) {
+    return path.resolve(PREFIX + TIME.format(time) + suffix());
+  }
+
+  private String suffix() {
+    return "-" + owner + ".snap";
+  }
+
+  /// The time of the newest intact backup. Ignores those that a wrong clock dated after `now`.
+  Optional<Instant> newestVerified(Instant now) throws IOException {
+    return newestFirst().stream().filter(time -> !time.isAfter(now) && isIntact(time)).findFirst();
+  }
+
+  private boolean isIntact(Instant time) {
+    try {
+      verify(file(time));
+      return true;
+    } catch (StorageException e) {
+      LOG.log(System.Logger.Level.WARNING, "event=backup-unreadable cause=\"{0}\"", e.getMessage());
+      return false;
+    }
+  }
+
+  /// Writes a backup, which gets its final name only when it is durable and verified.
+  ///
+  /// @param bytes its expected size
+  void add(Instant time, long bytes, Content content) throws IOException {
+    PortableFiles.createDirectory(path);
+    Path part = path.resolve("." + PREFIX + owner + ".part");
+    Files.deleteIfExists(part); // left by a crash
+    long free = freeBytes.applyAsLong(path);
+    long needed = 2 * bytes + RESERVED_BYTES;
+    if (free < needed) {
+      throw new IOException(
+          "%s MiB are free, but a backup requires %s MiB; free up space or change backup.directory"
+              .formatted(free >> 20, Math.ceilDiv(needed, 1 << 20)));
+    }
+    try {
+      try (FileChannel channel = PortableFiles.create(part)) {
+        content.writeTo(channel);
+        channel.force(true);
+      }
+      verify(part);
+      PortableFiles.rename(part, file(time));
+      PortableFiles.syncDirectory(path);
+    } finally {
+      Files.deleteIfExists(part);
+    }
+  }
+
+  /// Deletes the oldest backups until `count` are left.
+  ///
+  /// @param latest the backup just taken. Those with a later date are from before the clock was
+  ///     set back, so they count as the oldest
+  void retain(int count, Instant latest) throws IOException {
+    List<Path> others =
+        newestFirst().stream()
+            .sorted(Comparator.comparing(latest::isBefore))
+            .map(this::file)
+            .filter(one -> !one.equals(file(latest)))
+            .toList();
+    for (int i = count - 1; i < others.size(); i++) {
+      Files.deleteIfExists(others.get(i));
+    }
+  }
+
+  private List<Instant> newestFirst() throws IOException {
+    if (Files.notExists(path)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(path)) {
+      return files
+          .map(this::timeOf)
+          .flatMap(Optional::stream)
+          .sorted(Comparator.reverseOrder())
+          .toList();
+    }
+  }
+
+  /// Empty unless the file is one of this node's backups.
+  private Optional<Instant> timeOf(Path file) {
+    String time = String.valueOf(file.getFileName()).replace(PREFIX, "").replace(suffix(), "");
+    try {
+      return Optional.of(TIME.parse(time, Instant::from))
+          .filter(parsed -> file(parsed).equals(file))
+          .filter(unused -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS));
+    } catch (DateTimeParseException foreign) {
+      return Optional.empty();
+    }
+  }
+
+  private static void verify(Path file) {
+    try (SnapshotFile snapshot = SnapshotFile.open(Disk.system(), file)) {
+      snapshot.verify();
+    }
+  }
+}

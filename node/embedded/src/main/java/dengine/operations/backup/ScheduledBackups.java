@@ -1,0 +1,286 @@
+package dengine.operations.backup;
+
+import dengine.api.Admin;
+import dengine.engine.Node;
+import dengine.engine.NodeException;
+import dengine.engine.ReplicaStatus;
+import dengine.proto.v1.BackupStatus;
+import dengine.proto.v1.StatusResponse;
+import dengine.server.config.ServerConfig;
+import dengine.server.config.check.PathMistakes;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Backs up this node's state every `backup.interval`, whether or not it is the leader. A failure
+/// is logged, counted and retried, and never stops the node.
+///
+/// The thread `dengine-backup` does all the work; any thread may read the metrics and the status.
+public final class ScheduledBackups implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(ScheduledBackups.class.getName());
+  private static final Duration FIRST_RETRY = Duration.ofSeconds(10);
+  private static final Duration MAX_QUORUM_WAIT = Duration.ofMinutes(1);
+  private static final Duration DIRECTORY_POLL = Duration.ofSeconds(10);
+  private static final Duration QUORUM_POLL = Duration.ofMillis(200);
+
+  /// A hung network mount must not keep the node from stopping.
+  private static final Duration MAX_CLOSE_WAIT = Duration.ofSeconds(5);
+
+  private final Node node;
+  private final Admin admin;
+  private final ServerConfig config;
+  private final long bytesPerSecond;
+  private final Duration interval;
+  private final Optional<Thread> thread;
+  private final AtomicLong failures = new AtomicLong();
+
+  /// When the last good backup began, on the monotonic clock.
+  private volatile long lastGoodNanos = System.nanoTime();
+
+  private volatile String lastFile = "";
+
+  /// Why the latest attempt failed; empty if it succeeded.
+  private volatile String failure = "";
+
+  private volatile boolean closed;
+
+  /// Does nothing until [#start] is called.
+  public ScheduledBackups(Node node, Admin admin, ServerConfig config, long bytesPerSecond) {
+    this.bytesPerSecond = bytesPerSecond;
+    this.node = node;
+    this.admin = admin;
+    this.config = config;
+    this.interval = config.backupDirectory().isPresent() ? config.backupInterval() : Duration.ZERO;
+    Thread.Builder builder = Thread.ofPlatform().daemon().name("dengine-backup");
+    this.thread = config.backupDirectory().map(path -> builder.unstarted(() -> run(path)));
+  }
+
+  /// The time between two backups; zero if they are off.
+  public Duration interval() {
+    return interval;
+  }
+
+  /// The number of failed attempts to take a backup or to delete old ones.
+  public long failures() {
+    return failures.get();
+  }
+
+  /// Starts the schedule if `backup.directory` is set.
+  public void start() {
+    thread.ifPresent(Thread::start);
+  }
+
+  /// The part of the node's status that describes its backups.
+  public StatusResponse status() {
+    return StatusResponse.newBuilder()
+        .setBackup(
+            BackupStatus.newBuilder()
+                .setIntervalMs(interval.toMillis())
+                .setLastFile(lastFile)
+                .setAgeMs(age().toMillis())
+                .setFailure(failure))
+        .build();
+  }
+
+  /// The age of the last good backup, or the uptime if there is none.
+  public Duration age() {
+    return Duration.ofNanos(System.nanoTime() - lastGoodNanos);
+  }
+
+  private BackupDirectory open(Path path) throws IOException {
+    Optional<String> remote = PathMistakes.remote(path);
+    if (remote.isPresent()) {
+      throw new IOException("backup.directory: " + remote.get());
+    }
+    // Ids alone do not identify the owner: an empty cluster that is started by mistake has the same
+    // ones, and would rotate out the backups of the lost data.
+    String owner = "node%s-%016x".formatted(node.id(), node.incarnation());
+    return new BackupDirectory(path.toAbsolutePath(), owner)
+        .forCluster(node.identity().clusterId());
+  }
+
+  private void run(Path path) {
+    try {
+      if (resume(path)) {
+        awaitNext(path, true);
+      }
+      Duration retry = FIRST_RETRY;
+      while (isRunning()) {
+        if (attempt(path)) {
+          retry = FIRST_RETRY;
+          // Some mounts look unwritable but accept writes. Polling them would cause a backup every
+          // few seconds, and rotate out all older ones.
+          awaitNext(path, looksUsable(path));
+        } else if (isRunning()) {
+          Thread.sleep(atMostInterval(retry));
+          retry = atMostInterval(retry.multipliedBy(2));
+        }
+      }
+    } catch (InterruptedException stopping) {
+      // The node is closing.
+    }
+  }
+
+  /// Returns early if the directory is gone or unwritable, which would otherwise go unnoticed for a
+  /// whole interval. A missing file does not count, because operators move backups elsewhere.
+  private void awaitNext(Path path, boolean poll) throws InterruptedException {
+    while (age().compareTo(interval) < 0) {
+      Duration left = interval.minus(age());
+      Thread.sleep(left.compareTo(DIRECTORY_POLL) < 0 ? left : DIRECTORY_POLL);
+      if (poll && !looksUsable(path)) {
+        return;
+      }
+    }
+  }
+
+  private static boolean looksUsable(Path path) {
+    return Files.isDirectory(path) && Files.isWritable(path);
+  }
+
+  /// Continues the schedule from before a restart, and returns whether there is an intact backup.
+  private boolean resume(Path path) {
+    try {
+      BackupDirectory directory = open(path);
+      Optional<Instant> newest = directory.newestVerified(Instant.now());
+      if (newest.isPresent()) {
+        lastGoodNanos = System.nanoTime() - Duration.between(newest.get(), Instant.now()).toNanos();
+        lastFile = directory.file(newest.get()).toString();
+        return true;
+      }
+    } catch (IOException | RuntimeException e) {
+      failed("backup-failed", "the backup failed", path, e);
+    }
+    return false;
+  }
+
+  private boolean attempt(Path path) throws InterruptedException {
+    BackupDirectory directory;
+    Instant time;
+    try {
+      directory = open(path);
+      time = backUp(directory);
+    } catch (IOException | ExecutionException | RuntimeException e) {
+      failed("backup-failed", "the backup failed", path, e);
+      return false;
+    }
+    try {
+      directory.retain(config.backupRetain(), time);
+      failure = "";
+    } catch (IOException | RuntimeException e) {
+      failed("backup-cleanup-failed", "old backups could not be deleted", path, e);
+    }
+    return true;
+  }
+
+  private Instant backUp(BackupDirectory directory)
+      throws IOException, ExecutionException, InterruptedException {
+    catchUp();
+    int repairs = repairs();
+    long start = System.nanoTime();
+    Instant time = Instant.now();
+    long snapshotBytes = node.throttledSnapshot().get().bytes();
+    // RocksDB's snapshot is compressed, and the backup is not.
+    long bytes = Math.max(snapshotBytes, node.capacity().usedBytes());
+    directory.add(
+        time,
+        bytes,
+        file -> {
+          var unused = admin.saveSnapshot(new PacedFileStream(file, bytesPerSecond));
+          // Checked last, because divergence is detected with a delay.
+          requireTrusted(node.replicas(), node.id());
+          if (repairs() != repairs) {
+            throw new IOException("this node's state was repaired during the backup");
+          }
+        });
+    lastGoodNanos = start;
+    lastFile = directory.file(time).toString();
+    LOG.log(
+        Level.INFO,
+        "event=backup-saved node={0} file=\"{1}\" millis={2}",
+        String.valueOf(node.id()),
+        directory.file(time),
+        String.valueOf(age().toMillis()));
+    return time;
+  }
+
+  /// Waits until this node has applied every committed write. Otherwise a partitioned node would
+  /// keep saving its stale state and report success.
+  private void catchUp() throws IOException, InterruptedException {
+    Duration timeout = atMostInterval(MAX_QUORUM_WAIT);
+    long deadline = System.nanoTime() + timeout.toNanos();
+    while (true) {
+      try {
+        var unused = node.read(true, node::appliedIndex, timeout);
+        return;
+      } catch (NodeException e) {
+        if (!isRunning() || System.nanoTime() - deadline > 0) {
+          throw new IOException(
+              "cannot confirm that this node is up to date: " + e.getMessage(), e);
+        }
+        Thread.sleep(QUORUM_POLL);
+      }
+    }
+  }
+
+  private int repairs() {
+    return node.replicas().member(node.id()).map(ReplicaStatus.Member::repairs).orElse(0);
+  }
+
+  static void requireTrusted(ReplicaStatus replicas, int nodeId) throws IOException {
+    if (replicas.member(nodeId).filter(self -> self.state().isAlarming()).isPresent()) {
+      throw new IOException("this node's state differs from other replicas; see 'dengine status'");
+    }
+  }
+
+  private void failed(String event, String what, Path path, Exception cause) {
+    if (isRunning()) {
+      String reason = reason(path, cause);
+      failure = what + ": " + reason;
+      failures.incrementAndGet();
+      LOG.log(
+          Level.WARNING,
+          "event={0} node={1} directory=\"{2}\" cause=\"{3}\"",
+          event,
+          String.valueOf(node.id()),
+          path.toAbsolutePath(),
+          reason);
+    }
+  }
+
+  private static String reason(Path path, Exception cause) {
+    // The message of a FileSystemException is often only a path.
+    return cause instanceof FileSystemException
+        ? PathMistakes.unwritable(path).orElseGet(cause::toString)
+        : Objects.requireNonNullElseGet(cause.getMessage(), cause::toString);
+  }
+
+  private Duration atMostInterval(Duration time) {
+    return time.compareTo(interval) < 0 ? time : interval;
+  }
+
+  private boolean isRunning() {
+    return !closed && !node.terminated().isDone();
+  }
+
+  /// Aborts a backup in progress and deletes its partial file.
+  @Override
+  public void close() {
+    closed = true;
+    if (thread.isPresent()) {
+      thread.get().interrupt();
+      try {
+        thread.get().join(MAX_CLOSE_WAIT.toMillis());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

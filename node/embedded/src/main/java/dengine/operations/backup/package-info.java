@@ -1,0 +1,7 @@
+/// Scheduled backups.
+@ApiStatus.Internal
+@NullMarked
+package dengine.operations.backup;
+
+import org.jetbrains.annotations.ApiStatus;
+import org.jspecify.annotations.NullMarked;
