@@ -55,6 +55,10 @@ public final class EngineMetrics implements MeterBinder {
     OperationsMeters.bind(meters);
     if (node instanceof EmbeddedEngine) {
       StoreMeters.bind(meters.of(EmbeddedEngine.class::cast));
+    } else if (node instanceof ServiceReplica) {
+      Meters<RunningService<?, ?>> service = meters.of(n -> ((ServiceReplica<?, ?>) n).service());
+      bindCommands(service.of(RunningService::replica));
+      ServiceMeters.bind(service);
     } else {
       bindCommands(meters.of(n -> (Replica<?, ?, ?>) n));
     }

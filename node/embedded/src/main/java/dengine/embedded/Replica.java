@@ -125,7 +125,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     return Replica.<M, C, R>builder(load(settings), factory).start();
   }
 
-  private static ServerConfig load(ServerConfigBuilder settings) {
+  static ServerConfig load(ServerConfigBuilder settings) {
     return settings.environment(System.getenv()).forReplica().build();
   }
 

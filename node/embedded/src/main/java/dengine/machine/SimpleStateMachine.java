@@ -30,8 +30,9 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   /// between nodes. [#advance] provides the time.
   ///
   /// An exception reaches the caller as the cause of a [CommandFailedException], and the
-  /// node carries on. Nothing is rolled back, so validate a command before you change the state. An
-  /// `Error` stops the node.
+  /// node carries on. Nothing is rolled back, so validate a command before you change the state.
+  /// Any exception other than a [dengine.api.service.CommandRejectedException] is logged as a bug.
+  /// An `Error` stops the node.
   R apply(C command);
 
   /// Writes the whole state for a snapshot. The stream writes to memory, and commands wait until

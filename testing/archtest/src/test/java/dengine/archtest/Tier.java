@@ -22,6 +22,7 @@ import org.jetbrains.annotations.ApiStatus;
 enum Tier {
   STABLE(
       "dengine.api",
+      "dengine.api.service",
       "dengine.cli",
       "dengine.client",
       "dengine.embedded",

@@ -1,5 +1,7 @@
 package dengine.machine.session;
 
+import java.util.Objects;
+import java.util.LinkedHashSet;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -53,6 +55,9 @@ final class SessionTable {
   private final int maxSessions;
   private final TreeMap<Long, Session> sessions = new TreeMap<>();
 
+  /// The ids of the sessions, least recently used first.
+  private final LinkedHashSet<Long> recency = new LinkedHashSet<>();
+
   /// The last index at which any evicted session was used.
   private long evictedUpTo;
 
@@ -72,6 +77,7 @@ final class SessionTable {
       sessions.put(command.session(), session);
     }
     session.lastUsed = index;
+    recency.addLast(command.session());
     return session.add(command.number(), command.oldestPending())
         ? Verdict.FIRST
         : Verdict.DUPLICATE;
@@ -79,15 +85,16 @@ final class SessionTable {
 
   private void freeCapacity() {
     if (sessions.size() >= maxSessions) {
-      Map.Entry<Long, Session> oldest =
-          Collections.min(
-              sessions.entrySet(), Comparator.comparingLong(entry -> entry.getValue().lastUsed));
-      evictedUpTo = oldest.getValue().lastUsed;
-      sessions.remove(oldest.getKey());
+      evictedUpTo = Objects.requireNonNull(sessions.remove(recency.removeFirst())).lastUsed;
     }
   }
 
+  int size() {
+    return sessions.size();
+  }
+
   void clear() {
+    recency.clear();
     sessions.clear();
     evictedUpTo = 0;
   }
@@ -139,5 +146,8 @@ final class SessionTable {
       }
       sessions.put(id, session);
     }
+    sessions.entrySet().stream()
+        .sorted(Comparator.comparingLong(entry -> entry.getValue().lastUsed))
+        .forEach(entry -> recency.add(entry.getKey()));
   }
 }

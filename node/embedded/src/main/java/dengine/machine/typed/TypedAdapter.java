@@ -1,5 +1,6 @@
 package dengine.machine.typed;
 
+import dengine.api.service.CommandRejectedException;
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.EngineStoppedException;
@@ -54,6 +55,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   private final M prototype;
 
   private final Codec<C> codec;
+  private final FailureLog log;
   private final LongAdder failures = new LongAdder();
 
   /// The machine is not thread-safe, and readers run on the application's threads.
@@ -71,6 +73,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     this.factory = factory;
     this.prototype = create();
     this.codec = Objects.requireNonNull(prototype.codec(), "codec() returned null");
+    this.log = new FailureLog(prototype.name());
     M first = create();
     this.machine = first;
     this.shared = first == prototype;
@@ -197,10 +200,17 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     M current = current();
     lockForWriting();
     try {
+      TimedMachine timed = current instanceof TimedMachine it ? it : null;
       for (int i = 0; i < batch.size(); i++) {
+        if (timed != null) {
+          timed.passTime(batch.index(i), batch.time(i));
+        }
         if (batch.isCommand(i)) {
           apply(current, batch, i);
         }
+      }
+      if (timed != null) {
+        timed.changed();
       }
     } catch (Throwable fatal) {
       broken = fatal;
@@ -229,6 +239,9 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
       result = current.apply(command);
     } catch (Exception thrown) { // other languages need not declare checked exceptions
       failures.increment();
+      if (!(thrown instanceof CommandRejectedException)) {
+        log.report("command-failed", () -> "index=" + batch.index(i), thrown);
+      }
       result = new Failure(thrown);
     }
     if (result != null) {
@@ -240,6 +253,9 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   public Optional<View> view() {
     MemorySnapshot snapshot = new MemorySnapshot();
     try {
+      if (current() instanceof TimedMachine timed && timed.hasView()) {
+        return Optional.of(timed.view());
+      }
       current().save(snapshot);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
@@ -278,6 +294,9 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
       changed = true;
       machine = null;
       machine = load(snapshot);
+      if (machine instanceof TimedMachine timed) {
+        timed.changed();
+      }
     } catch (Throwable failure) {
       broken = failure;
       throw failure;
@@ -305,6 +324,11 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     } finally {
       lock.writeLock().unlock();
     }
+  }
+
+  @Override
+  public long nextDeadline() {
+    return machine instanceof TimedMachine timed ? timed.nextDeadline() : Long.MAX_VALUE;
   }
 
   @Override

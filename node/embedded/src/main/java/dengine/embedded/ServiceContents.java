@@ -1,0 +1,53 @@
+package dengine.embedded;
+
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageEngine;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceActivity;
+import dengine.machine.service.ServiceEntry;
+import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceTypes;
+import dengine.machine.service.ServiceWorker;
+import dengine.machine.typed.TypedAdapter;
+
+/// Sets up a [ServiceReplica] during startup: a replica of a [ServiceMachine], and its worker.
+final class ServiceContents<S, E> implements NodeSetup.Contents<ServiceReplica<S, E>> {
+  private final NodeSetup setup;
+  private final ServiceTypes<S, E> types;
+  private final ServiceActivity activity;
+  private final TypedAdapter<ServiceMachine<S, E>, ServiceEntry> machine;
+  private final ReplicaContents<ServiceMachine<S, E>, ServiceEntry, Outcome> replica;
+
+  ServiceContents(NodeSetup setup, ServiceTypes<S, E> types, ServiceMachine.Capacities capacities) {
+    this.setup = setup;
+    this.types = types;
+    ServiceActivity shared = new ServiceActivity(types);
+    this.activity = shared;
+    this.machine = new TypedAdapter<>(() -> new ServiceMachine<>(types, shared, capacities));
+    this.replica = new ReplicaContents<>(setup, new MachineAccess.Simple<>(machine));
+  }
+
+  @Override
+  public String prepare() {
+    return replica.prepare();
+  }
+
+  @Override
+  public StateMachine open(StorageEngine storage) {
+    return replica.open(storage);
+  }
+
+  @Override
+  public ServiceReplica<S, E> attach(NodeHost host) {
+    var inner = replica.attach(host);
+    var worker =
+        new ServiceWorker(host.node(), setup.execution, machine, activity, inner::submitAsync);
+    worker.start();
+    return new ServiceReplica<>(host, new RunningService<>(inner, types, activity, worker));
+  }
+
+  @Override
+  public void release() {
+    replica.release();
+  }
+}

@@ -1,0 +1,51 @@
+package dengine.embedded;
+
+import dengine.machine.service.ServiceActivity;
+import dengine.machine.service.ServiceSummary;
+
+/// The meters of a service's timers, events and remote callers.
+final class ServiceMeters {
+  private ServiceMeters() {}
+
+  static void bind(Meters<RunningService<?, ?>> service) {
+    Meters<ServiceActivity> activity = service.of(RunningService::activity);
+    Meters<ServiceSummary> state = activity.of(ServiceActivity::summary);
+    state.gauge("dengine.service.timers", "pending timers", ServiceSummary::timers);
+    state.gauge(
+        "dengine.service.timers.size",
+        Meters.BYTES,
+        "memory of the pending timers; commands are rejected above `Service.maxTimerBytes`",
+        ServiceSummary::timerBytes);
+    activity.counter(
+        "dengine.service.timers.fired",
+        "timers that have fired on this node, including in a replay of the log",
+        ServiceActivity::timersFired);
+    state.gauge("dengine.service.feed.last", "the number of the newest event", ServiceSummary::lastEvent);
+    state.gauge(
+        "dengine.service.feed.size",
+        Meters.BYTES,
+        "memory of the events in the feed; above 16 MiB, a consumer is behind and commands are"
+            + " rejected",
+        ServiceSummary::feedBytes);
+    state.gauge(
+        "dengine.service.consumer.lag",
+        "events that the slowest consumer has yet to process",
+        ServiceSummary::consumerLag);
+    activity.counter(
+        "dengine.service.consumer.failures",
+        "exceptions that consumers threw on this node",
+        ServiceActivity::consumerFailures);
+    service.gauge(
+        "dengine.service.subscribers",
+        "open subscriptions on this node, local and remote",
+        running -> running.worker().subscribers());
+    state.gauge(
+        "dengine.service.callers",
+        "remote callers that the cluster remembers for deduplication",
+        ServiceSummary::callers);
+    activity.counter(
+        "dengine.service.failures",
+        "commands and timers for which the service threw an unexpected exception on this node",
+        ServiceActivity::failures);
+  }
+}

@@ -1,0 +1,286 @@
+package dengine.embedded;
+
+import dengine.api.Admin;
+import dengine.api.InvalidRequestException;
+import dengine.api.ReadPolicy;
+import dengine.api.service.Command;
+import dengine.api.service.CommandRejectedException;
+import dengine.api.service.Event;
+import dengine.api.service.Query;
+import dengine.api.service.ServiceClient;
+import dengine.api.service.ServiceFailedException;
+import dengine.api.service.Subscription;
+import dengine.engine.spi.Clock;
+import dengine.engine.spi.Execution;
+import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.StorageEngine;
+import dengine.engine.spi.Transport;
+import dengine.machine.Codec;
+import dengine.machine.Service;
+import dengine.machine.service.EventCursor;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceEntry;
+import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceTypes;
+import dengine.server.config.ServerConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.random.RandomGenerator;
+import org.jetbrains.annotations.ApiStatus;
+import org.jspecify.annotations.Nullable;
+
+/// A node of a cluster that runs a [Service]:
+///
+/// ```java
+/// var node = ServiceReplica.startWith(Path.of("dengine.toml"), Seats.SERVICE);
+/// node.consume("mail", event -> mailer.send(event.value()));
+/// node.runUntilShutdown();
+/// ```
+///
+/// Commands, queries and subscriptions work on any node. With `cluster.serve_clients`, the node
+/// also serves remote callers. Futures complete, and listeners run, on threads that the node does
+/// not depend on, so they may block.
+///
+/// @param <S> the state
+/// @param <E> the events
+public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceClient<E> {
+  private final RunningService<S, E> service;
+  private final Replica<ServiceMachine<S, E>, ServiceEntry, Outcome> replica;
+
+  ServiceReplica(NodeHost host, RunningService<S, E> service) {
+    super(host);
+    this.service = service;
+    this.replica = service.replica();
+  }
+
+  /// Starts a node from the file that the environment names; see [EmbeddedEngine#start()].
+  public static <S, E> ServiceReplica<S, E> start(Service<S, E> service) {
+    return builder(Replica.load(ServerConfig.builder().fileNamedIn(System.getenv())), service)
+        .start();
+  }
+
+  /// Starts a node from a TOML file; see [EmbeddedEngine#startWith].
+  public static <S, E> ServiceReplica<S, E> startWith(Path configFile, Service<S, E> service) {
+    return builder(Replica.load(ServerConfig.builder().file(configFile)), service).start();
+  }
+
+  /// Starts a node with settings from a file, the environment or code.
+  public static <S, E> ServiceReplica<S, E> start(ServerConfig config, Service<S, E> service) {
+    return builder(config, service).start();
+  }
+
+  /// Starts a node that serves no remote callers.
+  public static <S, E> ServiceReplica<S, E> start(EngineConfig config, Service<S, E> service) {
+    return builder(config, service).start();
+  }
+
+  /// Returns a builder for a node with custom components.
+  ///
+  /// @throws IllegalArgumentException if a type of the service is not supported
+  public static <S, E> Builder<S, E> builder(ServerConfig config, Service<S, E> service) {
+    return new Builder<>(new NodeSetup(config), service);
+  }
+
+  /// Like [#builder(ServerConfig, Service)], with typed options.
+  public static <S, E> Builder<S, E> builder(EngineConfig config, Service<S, E> service) {
+    return new Builder<>(new NodeSetup(config), service);
+  }
+
+  @Override
+  public <R extends @Nullable Object> R submit(Command<R> command) {
+    return submit(command, config().deadline());
+  }
+
+  @Override
+  public <R extends @Nullable Object> R submit(Command<R> command, Duration deadline) {
+    return valueOf(replica.submit(service.entry(command, null), deadline));
+  }
+
+  @Override
+  public <R extends @Nullable Object> CompletableFuture<R> submitAsync(Command<R> command) {
+    return unwrap(service.submit(command, null, config().deadline()));
+  }
+
+  @Override
+  public <R extends @Nullable Object> R query(Query<R> query, ReadPolicy policy) {
+    service.types().requireQuery(query);
+    return valueOf(replica.read(machine -> machine.query(query, false), policy));
+  }
+
+  @Override
+  public <R extends @Nullable Object> CompletableFuture<R> queryAsync(Query<R> query) {
+    return unwrap(service.query(query, false, ReadPolicy.LINEARIZABLE, config().deadline()));
+  }
+
+  /// Runs any function on this node's state; see [Replica#read(Function)].
+  public <T extends @Nullable Object> T read(Function<? super S, T> query) {
+    return replica.read(machine -> query.apply(machine.state()));
+  }
+
+  private static <R extends @Nullable Object> CompletableFuture<R> unwrap(
+      CompletableFuture<Outcome> outcome) {
+    CompletableFuture<R> result = new CompletableFuture<>();
+    var unused =
+        outcome.whenComplete(
+            (ended, failure) -> {
+              if (failure != null) {
+                result.completeExceptionally(failure);
+                return;
+              }
+              try {
+                result.complete(valueOf(ended));
+              } catch (CommandRejectedException | ServiceFailedException thrown) {
+                result.completeExceptionally(thrown);
+              }
+            });
+    return result;
+  }
+
+  // It is what the service's function returned, and Service has checked the type of that.
+  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"})
+  private static <R extends @Nullable Object> R valueOf(Outcome outcome) {
+    return switch (outcome) {
+      case Outcome.Value value -> (R) value.value();
+      case Outcome.Rejected(String message) -> throw new CommandRejectedException(message);
+      case Outcome.Failed failed -> throw new ServiceFailedException(failed.message(), failed.cause());
+      default -> throw new IllegalStateException("only for remote callers: " + outcome);
+    };
+  }
+
+  @Override
+  public Subscription subscribe(Consumer<Event<E>> listener) {
+    return subscribe(replica.read(ServiceMachine::lastEvent, ReadPolicy.LINEARIZABLE), listener);
+  }
+
+  @Override
+  public Subscription subscribe(long after, Consumer<Event<E>> listener) {
+    return service.worker().subscribe(after, receiver(listener));
+  }
+
+  /// Runs a side effect for each event, at least once and in order, while this node is the leader.
+  /// Call this with the same name on every node.
+  ///
+  /// The consumer's position is in the log, so a new leader continues where the old one stopped. It
+  /// may repeat the last events, and the old leader may still be processing one: deduplicate by
+  /// [Event#number]. A new consumer begins with the oldest event in the feed.
+  ///
+  /// If the action throws, it gets the same event again after a pause. Its events are never
+  /// dropped: once it is 16 MiB behind, the service rejects commands.
+  ///
+  /// @param name 1 to 100 letters, digits, dots, hyphens or underscores
+  /// @throws IllegalArgumentException if this node already has a consumer with this name
+  public void consume(String name, Consumer<Event<E>> action) {
+    service.worker().consume(name, receiver(action));
+  }
+
+  /// Makes the cluster forget a consumer, and stop keeping events for it. Any other node that still
+  /// calls [#consume] with this name adds it again.
+  public void removeConsumer(String name) {
+    service.worker().stopConsumer(name);
+    var unused = replica.submit(new ServiceEntry.RemoveConsumer(name));
+  }
+
+  private EventCursor.Receiver receiver(Consumer<Event<E>> listener) {
+    Objects.requireNonNull(listener, "listener");
+    Codec.Decoder<E> decoder = service.types().eventDecoder();
+    return (number, json) -> {
+      listener.accept(new Event<>(number, decoder.decode(json)));
+      return true;
+    };
+  }
+
+  /// {@inheritDoc} A service has no users, so [Admin#auth] throws an [InvalidRequestException].
+  @Override
+  public Admin admin() {
+    return replica.admin();
+  }
+
+  @Override
+  FailedCalls failedCalls() {
+    return replica.failedCalls();
+  }
+
+  RunningService<S, E> service() {
+    return service;
+  }
+
+  /// Builds a node. Components that are not set have their defaults.
+  public static final class Builder<S, E> {
+    private final NodeSetup setup;
+    private final ServiceTypes<S, E> types;
+    private ServiceMachine.Capacities capacities = ServiceMachine.Capacities.STANDARD;
+
+    private Builder(NodeSetup setup, Service<S, E> service) {
+      this.setup = setup;
+      this.types = new ServiceTypes<>(service);
+    }
+
+    /// See [EmbeddedEngine.Builder#customize].
+    public Builder<S, E> customize(UnaryOperator<EngineConfig> change) {
+      setup.customize(change);
+      return this;
+    }
+
+    /// See [Replica.Builder#memory].
+    public Builder<S, E> memory(MemoryBudget value) {
+      setup.memory = Objects.requireNonNull(value, "memory");
+      return this;
+    }
+
+    /// See [Replica.Builder#storage].
+    public Builder<S, E> storage(StorageEngine value) {
+      setup.storage = Objects.requireNonNull(value, "storage");
+      return this;
+    }
+
+    /// See [Replica.Builder#transport].
+    public Builder<S, E> transport(Transport value) {
+      setup.transport = Objects.requireNonNull(value, "transport");
+      return this;
+    }
+
+    /// See [Replica.Builder#clock].
+    public Builder<S, E> clock(Clock value) {
+      setup.clock = Objects.requireNonNull(value, "clock");
+      return this;
+    }
+
+    /// See [Replica.Builder#execution].
+    public Builder<S, E> execution(Execution value) {
+      setup.execution = Objects.requireNonNull(value, "execution");
+      return this;
+    }
+
+    /// See [Replica.Builder#random].
+    public Builder<S, E> random(RandomGenerator value) {
+      setup.random = Objects.requireNonNull(value, "random");
+      return this;
+    }
+
+    /// See [Replica.Builder#addedByOthers].
+    public Builder<S, E> addedByOthers() {
+      setup.asksToJoin = false;
+      return this;
+    }
+
+    /// Shrinks the service's tables, so that tests reach their limits. Internal.
+    ///
+    /// @hidden
+    @ApiStatus.Internal
+    @SuppressWarnings("InvalidBlockTag")
+    public Builder<S, E> capacities(ServiceMachine.Capacities small) {
+      capacities = small;
+      return this;
+    }
+
+    /// Starts the node; see [Replica.Builder#start].
+    public ServiceReplica<S, E> start() {
+      return setup.start(new ServiceContents<>(setup, types, capacities));
+    }
+  }
+}

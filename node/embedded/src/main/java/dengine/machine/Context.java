@@ -1,0 +1,39 @@
+package dengine.machine;
+
+import java.time.Duration;
+import java.time.Instant;
+
+/// What a command or a timer of a [Service] may use besides the state. Everything here is the same
+/// on every node. It is valid only during the call that receives it.
+///
+/// Timers and events take effect when that call returns. They are discarded if it throws.
+///
+/// @param <E> the type of the service's events
+public interface Context<E> {
+
+  /// The index of the log entry that is being applied. Timers may share it with each other and with
+  /// a command.
+  long index();
+
+  /// The time of day, which never decreases. It comes from the clocks of the nodes that submit
+  /// commands, so a clock that is ahead moves it forward.
+  Instant now();
+
+  /// The version of the service that the cluster runs; see [Service#version].
+  int version();
+
+  /// Publishes an event of at most 1 MiB to subscribers and consumers.
+  void publish(E event);
+
+  /// Sets a timer, in place of any other with this id. The delay is measured in cluster time, so it
+  /// does not depend on wall clocks, and does not pass while the whole cluster is down.
+  ///
+  /// @param timer a record of at most 1 MiB whose class was given to [Service#timer]
+  void schedule(String id, Duration delay, Record timer);
+
+  /// Like [#schedule], but the timer fires when [#now] reaches a time of day.
+  void scheduleAt(String id, Instant time, Record timer);
+
+  /// Cancels the timer with this id, if there is one.
+  void cancel(String id);
+}

@@ -1,0 +1,133 @@
+package dengine.machine.service;
+
+import dengine.machine.Context;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/// The [Context] of one command or timer. It collects timers and events, which take effect only if
+/// the call succeeds.
+final class CallContext<E> implements Context<E> {
+  private static final int MAX_ID_LENGTH = 1024;
+
+  /// Keeps sums and differences of times from overflowing.
+  private static final Duration LONGEST = Duration.ofDays(365L * 10_000);
+
+  /// What the call has asked for.
+  sealed interface Change {
+    /// A hash of the content.
+    long digest();
+  }
+
+  record Publish(byte[] json, long digest) implements Change {}
+
+  record Schedule(Timers.Timer timer, long digest) implements Change {}
+
+  record Cancel(String id, long digest) implements Change {}
+
+  private final ServiceTypes<?, E> types;
+  private final long index;
+  private final long clusterTime;
+  private final long wallTime;
+  private final int version;
+  private final List<Change> changes = new ArrayList<>();
+  private boolean ended;
+
+  CallContext(ServiceTypes<?, E> types, long index, long clusterTime, long wallTime, int version) {
+    this.types = types;
+    this.index = index;
+    this.clusterTime = clusterTime;
+    this.wallTime = wallTime;
+    this.version = version;
+  }
+
+  void end() {
+    ended = true;
+  }
+
+  /// In the order in which they were asked for.
+  List<Change> changes() {
+    return changes;
+  }
+
+  @Override
+  public long index() {
+    return index;
+  }
+
+  @Override
+  public Instant now() {
+    return Instant.ofEpochMilli(wallTime);
+  }
+
+  @Override
+  public int version() {
+    return version;
+  }
+
+  @Override
+  public void publish(E event) {
+    requireIntroduced(Objects.requireNonNull(event, "event"));
+    byte[] json = ServiceTypes.encode(types.events(), event, "event");
+    add(new Publish(json, types.events().digest(event)));
+  }
+
+  @Override
+  public void schedule(String id, Duration delay, Record timer) {
+    schedule(id, false, clusterTime + millis(delay), timer);
+  }
+
+  @Override
+  public void scheduleAt(String id, Instant time, Record timer) {
+    schedule(id, true, millis(Duration.ofSeconds(time.getEpochSecond(), time.getNano())), timer);
+  }
+
+  /// Rounds up, so that no timer fires early.
+  private static long millis(Duration time) {
+    Duration bounded = time.compareTo(LONGEST) > 0 ? LONGEST : time;
+    return bounded.isNegative() ? 0 : bounded.plusNanos(999_999).toMillis();
+  }
+
+  private void schedule(String id, boolean byWallClock, long due, Record timer) {
+    if (id.length() > MAX_ID_LENGTH) {
+      throw new IllegalArgumentException(
+          "the id of a timer has " + id.length() + " characters, permitted: " + MAX_ID_LENGTH);
+    }
+    if (!types.parts.timers.containsKey(timer.getClass())) {
+      throw new IllegalArgumentException(
+          timer.getClass().getName() + " is not a timer of the service; add it with Service.timer");
+    }
+    requireIntroduced(timer);
+    byte[] json = ServiceTypes.encode(types.timers, timer, "timer");
+    try {
+      var unused = types.timers.decode(json); // or it would stop every node when it is due
+    } catch (IOException failure) {
+      throw new IllegalArgumentException("the timer cannot be decoded again: " + failure, failure);
+    }
+    long digest = (types.timers.digest(timer) * 31 + id.hashCode()) * 31 + due;
+    add(new Schedule(new Timers.Timer(id, byWallClock, due, json), digest));
+  }
+
+  @Override
+  public void cancel(String id) {
+    add(new Cancel(id, id.hashCode()));
+  }
+
+  private void requireIntroduced(Object value) {
+    if (types.since(value) > version) {
+      throw new IllegalStateException(
+          "%s needs version %d, but the cluster runs version %d; check Context.version first"
+              .formatted(value.getClass().getName(), types.since(value), version));
+    }
+  }
+
+  private void add(Change change) {
+    if (ended) {
+      throw new IllegalStateException("a Context is valid only during the call that received it");
+    }
+    changes.add(change);
+  }
+}

@@ -1,0 +1,86 @@
+package dengine.machine.service;
+
+import dengine.json.Json;
+import dengine.machine.Codec;
+import dengine.machine.session.CallerTable;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/// The format of a [ServiceEntry].
+record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry> {
+  private static final byte LOCAL_CALL = 1;
+  private static final byte REMOTE_CALL = 2;
+  private static final byte STAMP = 3;
+  private static final byte ADD_CONSUMER = 4;
+  private static final byte MOVE_CONSUMER = 5;
+  private static final byte REMOVE_CONSUMER = 6;
+
+  @Override
+  public byte[] encode(ServiceEntry entry) throws IOException {
+    return switch (entry) {
+      case ServiceEntry.Call(long wall, var ticket, Object command) ->
+          ticket == null
+              ? bytes(LOCAL_CALL, commands.encode(command), wall)
+              : bytes(
+                  REMOTE_CALL,
+                  commands.encode(command),
+                  wall,
+                  ticket.caller(),
+                  ticket.number(),
+                  ticket.oldestPending(),
+                  ticket.since());
+      case ServiceEntry.Stamp(long wall) -> bytes(STAMP, new byte[0], wall);
+      case ServiceEntry.AddConsumer(String name, long position) ->
+          bytes(ADD_CONSUMER, name.getBytes(StandardCharsets.UTF_8), position);
+      case ServiceEntry.MoveConsumer(String name, long position) ->
+          bytes(MOVE_CONSUMER, name.getBytes(StandardCharsets.UTF_8), position);
+      case ServiceEntry.RemoveConsumer(String name) ->
+          bytes(REMOVE_CONSUMER, name.getBytes(StandardCharsets.UTF_8));
+    };
+  }
+
+  private static byte[] bytes(byte kind, byte[] rest, long... numbers) {
+    ByteBuffer out = ByteBuffer.allocate(1 + numbers.length * Long.BYTES + rest.length).put(kind);
+    for (long number : numbers) {
+      out.putLong(number);
+    }
+    return out.put(rest).array();
+  }
+
+  @Override
+  public ServiceEntry decode(byte[] bytes) throws IOException {
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    try {
+      byte kind = in.get();
+      if (kind == REMOVE_CONSUMER) {
+        return new ServiceEntry.RemoveConsumer(name(in));
+      }
+      long first = in.getLong();
+      return switch (kind) {
+        case LOCAL_CALL -> new ServiceEntry.Call(first, null, commands.decode(rest(in)));
+        case REMOTE_CALL -> {
+          var ticket = new CallerTable.Ticket(in.getLong(), in.getLong(), in.getLong(), in.getLong());
+          yield new ServiceEntry.Call(first, ticket, commands.decode(rest(in)));
+        }
+        case STAMP -> new ServiceEntry.Stamp(first);
+        case ADD_CONSUMER -> new ServiceEntry.AddConsumer(name(in), first);
+        case MOVE_CONSUMER -> new ServiceEntry.MoveConsumer(name(in), first);
+        default -> throw new IOException("it is not a command of a Service: its kind is " + kind);
+      };
+    } catch (BufferUnderflowException | IllegalArgumentException malformed) {
+      throw new IOException("it is not a command of a Service: " + malformed, malformed);
+    }
+  }
+
+  private static String name(ByteBuffer in) {
+    return new String(rest(in), StandardCharsets.UTF_8);
+  }
+
+  private static byte[] rest(ByteBuffer in) {
+    byte[] rest = new byte[in.remaining()];
+    in.get(rest);
+    return rest;
+  }
+}

@@ -1,0 +1,133 @@
+package dengine.machine.service;
+
+import java.util.concurrent.atomic.AtomicLong;
+import dengine.api.service.Subscription;
+import dengine.engine.Node;
+import dengine.machine.typed.TypedAdapter;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongFunction;
+
+/// Delivers a service's events from a position in the feed, one at a time, on the node's callback
+/// threads. It buffers nothing, so a slow receiver costs no memory. Thread-safe.
+public final class EventCursor implements Subscription {
+  private static final int PAGE_EVENTS = 256;
+
+  /// Where the events go.
+  public interface Receiver {
+    /// Whether it can take an event now. After false, it calls [EventCursor#wake] once it can.
+    default boolean isReady() {
+      return true;
+    }
+
+    /// Processes an event, and returns whether the cursor moves past it. An exception ends the
+    /// cursor.
+    boolean accept(long number, byte[] json) throws IOException;
+
+    /// A series of events has been offered, and the position is up to date.
+    default void paused() {}
+  }
+
+  private final Node node;
+  private final LongFunction<List<byte[]>> feed;
+  private final Receiver receiver;
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final AtomicLong position;
+
+  /// The calls of [#wake] that the running task has yet to take into account.
+  private final AtomicInteger wakes = new AtomicInteger();
+
+  private volatile boolean closed;
+
+  EventCursor(
+      Node node, TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine, long after, Receiver receiver) {
+    this.node = node;
+    this.feed = from -> machine.read(service -> service.eventsAfter(from, PAGE_EVENTS));
+    this.receiver = receiver;
+    this.position = new AtomicLong(after);
+  }
+
+  /// Delivers the events that are waiting. Does not block.
+  public void wake() {
+    if (!closed && wakes.getAndIncrement() == 0) {
+      node.executeCallback(this::deliver);
+    }
+  }
+
+  /// Each page is a task of its own, so that a long backlog does not starve other callbacks.
+  private void deliver() {
+    int seen = wakes.get();
+    boolean more = false;
+    try {
+      more = deliverPage();
+    } catch (Throwable failure) {
+      end(failure);
+    }
+    if (!closed && (more || wakes.addAndGet(-seen) > 0)) {
+      node.executeCallback(this::deliver);
+    }
+  }
+
+  /// Returns whether there may be more.
+  private boolean deliverPage() throws IOException {
+    if (!mayDeliver()) {
+      return false;
+    }
+    long number = position.get();
+    List<byte[]> page = feed.apply(number);
+    if (page.isEmpty()) {
+      return false;
+    }
+    try {
+      for (byte[] json : page) {
+        if (position.get() != number) {
+          return true;
+        }
+        if (!mayDeliver() || !receiver.accept(++number, json)) {
+          return false;
+        }
+        skipTo(number);
+      }
+      return page.size() == PAGE_EVENTS;
+    } finally {
+      receiver.paused();
+    }
+  }
+
+  /// The events of a state that is being repaired may be wrong.
+  private boolean mayDeliver() {
+    return !closed && receiver.isReady() && node.trustedIndex() == Long.MAX_VALUE;
+  }
+
+  /// Moves forward to a position, unless the cursor is already past it.
+  void skipTo(long number) {
+    position.accumulateAndGet(number, Math::max);
+  }
+
+  void end(Throwable failure) {
+    closed = true;
+    ended.completeExceptionally(failure);
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  @Override
+  public long position() {
+    return position.get();
+  }
+
+  @Override
+  public CompletableFuture<Void> ended() {
+    return ended.copy();
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    ended.complete(null);
+  }
+}

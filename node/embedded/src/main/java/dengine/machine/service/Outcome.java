@@ -1,0 +1,31 @@
+package dengine.machine.service;
+
+import org.jspecify.annotations.Nullable;
+
+/// How a command or a query of a service has ended.
+public sealed interface Outcome {
+
+  /// The result for a caller in this process.
+  record Value(@Nullable Object value) implements Outcome {}
+
+  /// The result for a remote caller.
+  record Encoded(byte[] json) implements Outcome {}
+
+  /// The service has declined the request.
+  record Rejected(String message) implements Outcome {}
+
+  /// The service has a bug.
+  ///
+  /// @param message names only the class of the exception, whose text may not be meant for callers
+  /// @param cause null if the outcome was stored
+  record Failed(String message, @Nullable Exception cause) implements Outcome {}
+
+  /// This copy of a remote command was skipped, because the cluster may have forgotten its caller.
+  /// A caller that has sent no other copy can send it again.
+  ///
+  /// @param index the `since` of the next attempt
+  record Expired(long index) implements Outcome {}
+
+  /// An earlier copy of a remote command was applied, and its result is no longer stored.
+  record Forgotten() implements Outcome {}
+}

@@ -1,0 +1,84 @@
+package dengine.machine.service;
+
+import dengine.api.RateLimitedException;
+import dengine.machine.typed.FailureLog;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+
+/// What one node's service is doing. It outlives the [ServiceMachine], which each snapshot replaces.
+/// Thread-safe.
+public final class ServiceActivity {
+  private static final Duration RETRY_AFTER = Duration.ofMillis(200);
+
+  final FailureLog log;
+  final LongAdder timersFired = new LongAdder();
+  final LongAdder failures = new LongAdder();
+  final LongAdder consumerFailures = new LongAdder();
+  private final long maxTimerBytes;
+  private volatile ServiceSummary summary = ServiceSummary.EMPTY;
+  private volatile Runnable listener = () -> {};
+
+  public ServiceActivity(ServiceTypes<?, ?> types) {
+    this.log = new FailureLog(types.name());
+    this.maxTimerBytes = types.parts.maxTimerBytes;
+  }
+
+  /// The state after the last batch.
+  public ServiceSummary summary() {
+    return summary;
+  }
+
+  /// Sets what runs when there is work for the [ServiceWorker]. It must not block.
+  void onChange(Runnable task) {
+    listener = task;
+  }
+
+  void publish(ServiceSummary next) {
+    ServiceSummary last = summary;
+    summary = next;
+    if (next.lastEvent() != last.lastEvent()
+        || next.nextWallTime() != last.nextWallTime()
+        || !next.consumers().equals(last.consumers())) {
+      listener.run();
+    }
+  }
+
+  /// Checks the limits before a command enters the log. Commands in flight may exceed them.
+  ///
+  /// @throws RateLimitedException if the feed or the timers are full
+  public void requireSpace() {
+    ServiceSummary now = summary;
+    if (now.feedIsFull()) {
+      String slowest =
+          Collections.min(now.consumers().entrySet(), Map.Entry.comparingByValue()).getKey();
+      throw new RateLimitedException(
+          ("the feed is full, because the consumer \"%s\" is %d events behind; fix it, or remove it"
+                  + " with removeConsumer")
+              .formatted(slowest, now.consumerLag()),
+          RETRY_AFTER);
+    }
+    if (now.timerBytes() > maxTimerBytes) {
+      throw new RateLimitedException(
+          "%d pending timers take %d bytes, permitted: %d; raise Service.maxTimerBytes"
+              .formatted(now.timers(), now.timerBytes(), maxTimerBytes),
+          RETRY_AFTER);
+    }
+  }
+
+  /// The number of timers that have fired in this process, including a replay of the log.
+  public long timersFired() {
+    return timersFired.sum();
+  }
+
+  /// The number of commands and timers that have run into a bug in this process.
+  public long failures() {
+    return failures.sum();
+  }
+
+  /// The number of times that a consumer has thrown an exception in this process.
+  public long consumerFailures() {
+    return consumerFailures.sum();
+  }
+}

@@ -1,0 +1,28 @@
+package dengine.machine.service;
+
+import dengine.machine.session.CallerTable;
+import org.jspecify.annotations.Nullable;
+
+/// A command in the log of a service.
+public sealed interface ServiceEntry {
+
+  /// A command of the application: `1 wallMillis:8 json`, or with a ticket `2 wallMillis:8 caller:8
+  /// number:8 oldestPending:8 since:8 json`.
+  ///
+  /// @param wallMillis the clock of the node that submitted it
+  /// @param ticket null for a command that was submitted in the node's own process
+  record Call(long wallMillis, CallerTable.@Nullable Ticket ticket, Object command)
+      implements ServiceEntry {}
+
+  /// Sets the time of day: `3 wallMillis:8`.
+  record Stamp(long wallMillis) implements ServiceEntry {}
+
+  /// Adds a consumer unless it exists: `4 position:8 name`.
+  record AddConsumer(String name, long position) implements ServiceEntry {}
+
+  /// Records that a consumer has processed the events up to a number: `5 position:8 name`.
+  record MoveConsumer(String name, long position) implements ServiceEntry {}
+
+  /// Removes a consumer: `6 name`.
+  record RemoveConsumer(String name) implements ServiceEntry {}
+}

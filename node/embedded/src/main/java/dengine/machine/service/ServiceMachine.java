@@ -1,0 +1,412 @@
+package dengine.machine.service;
+
+import dengine.api.CompactedException;
+import dengine.api.service.CommandRejectedException;
+import dengine.engine.spi.StateMachine;
+import dengine.machine.Codec;
+import dengine.machine.Context;
+import dengine.machine.SimpleStateMachine;
+import dengine.machine.session.CallerTable;
+import dengine.machine.typed.TimedMachine;
+import dengine.machine.typed.TypedAdapter;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The replicated state of a service: the application's state, the timers, the event feed and the
+/// remote callers. A [TypedAdapter] runs it.
+///
+/// Besides the state, the nodes compare a running hash of what each command and timer did: whether
+/// it threw, and which timers and events it produced. That finds a node on which the application's
+/// code behaved differently, even if its state is too large to be hashed.
+public final class ServiceMachine<S, E>
+    implements SimpleStateMachine<ServiceEntry, Outcome>, TimedMachine {
+
+  /// The sizes of a service's tables. All nodes must agree on them.
+  public record Capacities(int callers, long feedBytes, int timersPerEntry) {
+    /// Only tests use others.
+    public static final Capacities STANDARD =
+        new Capacities(CallerTable.MAX_CALLERS, EventFeed.MAX_BYTES, 1000);
+  }
+
+  private static final byte FORMAT = 1;
+
+  /// Hashing this many takes a few milliseconds, once or twice a second.
+  private static final int MAX_HASHED_VALUES = 20_000;
+
+  private static final int MAX_MESSAGE_LENGTH = 4096;
+
+  private final ServiceTypes<S, E> types;
+  private final ServiceActivity activity;
+  private final int timersPerEntry;
+  private final Timers timers = new Timers();
+  private final TimeOfDay timeOfDay = new TimeOfDay();
+  private final EventFeed feed;
+  private final CallerTable callers;
+  private S state;
+  private int version = 1;
+  private long index;
+  private long clusterTime;
+  private long history;
+
+  /// The version under which [#history] began. Each version starts anew, so that a difference
+  /// between two releases ends with the upgrade.
+  private int historyVersion = 1;
+
+  /// The hash of [#state]; empty if it has changed since.
+  private volatile OptionalLong stateDigest = OptionalLong.empty();
+
+  private volatile long nextDeadline = Long.MAX_VALUE;
+
+  public ServiceMachine(ServiceTypes<S, E> types, ServiceActivity activity, Capacities capacities) {
+    this.types = types;
+    this.activity = activity;
+    this.timersPerEntry = capacities.timersPerEntry();
+    this.feed = new EventFeed(capacities.feedBytes());
+    this.callers = new CallerTable(capacities.callers());
+    this.state = Objects.requireNonNull(types.parts.factory.get(), "the factory returned null");
+  }
+
+  /// The application's state.
+  public S state() {
+    return state;
+  }
+
+  /// The number of the newest event.
+  public long lastEvent() {
+    return feed.last();
+  }
+
+  /// Up to this many events that follow a position, as JSON.
+  ///
+  /// @throws CompactedException if the next one is no longer in the feed
+  public List<byte[]> eventsAfter(long position, int count) {
+    return feed.after(position, count);
+  }
+
+  @Override
+  public void passTime(long entryIndex, long timeMillis) {
+    index = entryIndex;
+    clusterTime = timeMillis;
+    if (historyVersion != version) {
+      historyVersion = version;
+      history = 0;
+    }
+    timeOfDay.pass(clusterTime);
+    fireTimers();
+  }
+
+  private void fireTimers() {
+    for (int fired = 0; fired < timersPerEntry && !feed.isOverfull(); fired++) {
+      Timers.Timer timer = timers.takeDue(clusterTime, timeOfDay.millis());
+      if (timer == null) {
+        return;
+      }
+      Object content = decode(timer);
+      var action = Objects.requireNonNull(types.parts.timers.get(content.getClass()));
+      activity.timersFired.increment();
+      var unused =
+          run(
+              content,
+              context -> {
+                action.apply(state, content, context);
+                return null;
+              });
+    }
+  }
+
+  private Object decode(Timers.Timer timer) {
+    try {
+      return types.timers.decode(timer.json());
+    } catch (IOException failure) {
+      // An Error, because TypedAdapter would make an exception the result of a command.
+      throw new LinkageError(
+          "a timer cannot be decoded (%s); run a release of the application that knows it"
+              .formatted(failure.getMessage()),
+          failure);
+    }
+  }
+
+  @Override
+  public Outcome apply(ServiceEntry entry) {
+    switch (entry) {
+      case ServiceEntry.Call call -> {
+        stamp(call.wallMillis());
+        CallerTable.Ticket ticket = call.ticket();
+        return ticket == null ? execute(call.command()) : executeOnce(ticket, call.command());
+      }
+      case ServiceEntry.Stamp(long wallMillis) -> stamp(wallMillis);
+      case ServiceEntry.AddConsumer(String name, long at) -> feed.addConsumer(name, at);
+      case ServiceEntry.MoveConsumer(String name, long at) -> feed.moveConsumer(name, at);
+      case ServiceEntry.RemoveConsumer(String name) -> feed.removeConsumer(name);
+    }
+    return new Outcome.Value(null);
+  }
+
+  private void stamp(long wallMillis) {
+    timeOfDay.stamp(wallMillis, clusterTime);
+    if (timers.nextWallTime() <= timeOfDay.millis()) {
+      fireTimers();
+    }
+  }
+
+  private Outcome executeOnce(CallerTable.Ticket ticket, Object command) {
+    return switch (callers.admit(ticket, index)) {
+      case EXPIRED -> new Outcome.Expired(index);
+      case DUPLICATE ->
+          callers.result(ticket).map(StoredOutcome::decode).orElseGet(Outcome.Forgotten::new);
+      case FIRST -> {
+        Outcome outcome = encoded(command, false, execute(command));
+        callers.keep(ticket, StoredOutcome.encode(outcome));
+        yield outcome;
+      }
+    };
+  }
+
+  private Outcome execute(Object command) {
+    var operation = Objects.requireNonNull(types.parts.commands.get(command.getClass()));
+    return run(command, context -> operation.apply(state, command, context));
+  }
+
+  /// Runs the application's code for a command or a timer.
+  private Outcome run(Object request, Function<Context<E>, @Nullable Object> function) {
+    var context = new CallContext<>(types, index, clusterTime, timeOfDay.millis(), version);
+    stateDigest = OptionalLong.empty();
+    record(index);
+    Object result;
+    try {
+      result = function.apply(context);
+    } catch (CommandRejectedException rejection) {
+      record(1);
+      return rejected(rejection);
+    } catch (Exception bug) { // other languages need not declare checked exceptions
+      record(2);
+      activity.failures.increment();
+      return failed("command-failed", request, bug);
+    } finally {
+      context.end();
+    }
+    for (CallContext.Change change : context.changes()) {
+      record(change.digest());
+      switch (change) {
+        case CallContext.Publish publish -> feed.add(publish.json());
+        case CallContext.Schedule schedule -> timers.add(schedule.timer());
+        case CallContext.Cancel cancel -> timers.cancel(cancel.id());
+      }
+    }
+    return new Outcome.Value(result);
+  }
+
+  private void record(long value) {
+    history = mix(history, value);
+  }
+
+  private static long mix(long hash, long value) {
+    return Long.rotateLeft(hash ^ value, 29) * 0x9e3779b97f4a7c15L + 1;
+  }
+
+  /// Runs a query, possibly at the same time as others.
+  ///
+  /// @param remote whether to encode the result
+  public Outcome query(Object query, boolean remote) {
+    var function = Objects.requireNonNull(types.parts.queries.get(query.getClass()));
+    try {
+      Outcome outcome = new Outcome.Value(function.apply(state, query));
+      return remote ? encoded(query, true, outcome) : outcome;
+    } catch (CommandRejectedException rejection) {
+      return rejected(rejection);
+    } catch (Exception bug) {
+      return failed("query-failed", query, bug);
+    }
+  }
+
+  private Outcome encoded(Object request, boolean isQuery, Outcome outcome) {
+    try {
+      return outcome instanceof Outcome.Value value
+          ? new Outcome.Encoded(types.encodeResult(request, isQuery, value.value()))
+          : outcome;
+    } catch (IllegalArgumentException unsendable) {
+      activity.log.report("result-not-sent", () -> describe(request), unsendable);
+      String message = request.getClass().getSimpleName() + " has run, but " + unsendable.getMessage();
+      return new Outcome.Failed(shortened(message), unsendable);
+    }
+  }
+
+  private static Outcome rejected(CommandRejectedException rejection) {
+    return new Outcome.Rejected(shortened(String.valueOf(rejection.getMessage())));
+  }
+
+  private static String shortened(String message) {
+    return message.length() <= MAX_MESSAGE_LENGTH
+        ? message
+        : message.substring(0, MAX_MESSAGE_LENGTH) + "...";
+  }
+
+  private Outcome failed(String event, Object request, Exception bug) {
+    activity.log.report(event, () -> describe(request), bug);
+    return new Outcome.Failed(
+        "the service threw %s for %s; see the log of a node"
+            .formatted(bug.getClass().getName(), request.getClass().getSimpleName()),
+        bug);
+  }
+
+  private String describe(Object request) {
+    return "index=" + index + " request=" + request.getClass().getSimpleName();
+  }
+
+  @Override
+  public void changed() {
+    boolean waits = feed.isOverfull();
+    boolean wallTimerIsDue = timers.nextWallTime() <= timeOfDay.millis();
+    nextDeadline = waits ? Long.MAX_VALUE : wallTimerIsDue ? clusterTime : timers.nextClusterTime();
+    activity.publish(
+        new ServiceSummary(
+            feed.first(),
+            feed.last(),
+            feed.bytes(),
+            feed.isFull(),
+            feed.consumers(),
+            timers.size(),
+            timers.bytes(),
+            waits || wallTimerIsDue ? Long.MAX_VALUE : timers.nextWallTime(),
+            callers.size()));
+  }
+
+  @Override
+  public long nextDeadline() {
+    return nextDeadline;
+  }
+
+  @Override
+  public OptionalLong digest() {
+    long hash = mix(mix(history, timeOfDay.millis()), callers.digest());
+    hash = mix(mix(hash, timers.size()), feed.last());
+    hash = mix(hash, feed.consumers().hashCode());
+    if (stateDigest.isEmpty()) {
+      stateDigest = OptionalLong.of(hashState());
+    }
+    return OptionalLong.of(mix(hash, stateDigest.orElseThrow()));
+  }
+
+  private long hashState() {
+    if (types.parts.digest != null) {
+      return types.parts.digest.applyAsLong(state);
+    }
+    try {
+      return types.state == null ? 0 : types.state.digest(state, MAX_HASHED_VALUES).orElse(0);
+    } catch (IOException unsupported) {
+      activity.log.report(
+          "state-cannot-be-saved",
+          () -> "detail=\"snapshots fail, so the log grows until the state's class is fixed\"",
+          unsupported);
+      return 0;
+    }
+  }
+
+  @Override
+  public void save(OutputStream out) throws IOException {
+    writeOwn(out);
+    writeState(state, out);
+  }
+
+  /// Writes `format:1 clusterTime:8 history:8 historyVersion:4`, the time of day, the timers, the
+  /// feed and the callers. The application's state follows.
+  private void writeOwn(OutputStream stream) throws IOException {
+    DataOutputStream out = new DataOutputStream(stream);
+    out.writeByte(FORMAT);
+    out.writeLong(clusterTime);
+    out.writeLong(history);
+    out.writeInt(historyVersion);
+    timeOfDay.write(out);
+    timers.write(out);
+    feed.write(out);
+    callers.write(out);
+  }
+
+  private void writeState(S saved, OutputStream out) throws IOException {
+    if (types.state != null) {
+      types.state.write(saved, out);
+    } else {
+      out.write(Objects.requireNonNull(types.parts.stateCodec).encode(saved));
+    }
+  }
+
+  @Override
+  public void load(InputStream stream) throws IOException {
+    DataInputStream in = new DataInputStream(stream);
+    byte format = in.readByte();
+    if (format != FORMAT) {
+      throw new IOException("the snapshot was not written by a Service, or has the newer format " + format);
+    }
+    clusterTime = in.readLong();
+    history = in.readLong();
+    historyVersion = in.readInt();
+    timeOfDay.read(in);
+    timers.read(in);
+    feed.read(in);
+    callers.read(in);
+    state = readState(in);
+    stateDigest = OptionalLong.empty();
+  }
+
+  private S readState(InputStream in) throws IOException {
+    return types.state != null
+        ? types.state.read(in)
+        : Objects.requireNonNull(types.parts.stateCodec).decode(in.readAllBytes());
+  }
+
+  @Override
+  public boolean hasView() {
+    return types.parts.view != null;
+  }
+
+  @Override
+  public StateMachine.View view() throws IOException {
+    ByteArrayOutputStream own = new ByteArrayOutputStream();
+    writeOwn(own);
+    S copy = Objects.requireNonNull(types.parts.view).apply(state);
+    return new StateMachine.View() {
+      @Override
+      public void writeTo(OutputStream out) throws IOException {
+        own.writeTo(out);
+        writeState(copy, out);
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  @Override
+  public Codec<ServiceEntry> codec() {
+    return new EntryCodec(types.commands);
+  }
+
+  @Override
+  public String name() {
+    return types.name();
+  }
+
+  @Override
+  public int newestVersion() {
+    return types.parts.version;
+  }
+
+  @Override
+  public int requiredVersion(ServiceEntry entry) {
+    return entry instanceof ServiceEntry.Call call ? types.since(call.command()) : 1;
+  }
+
+  @Override
+  public void setVersion(int next) {
+    version = next;
+  }
+}

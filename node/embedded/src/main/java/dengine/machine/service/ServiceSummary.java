@@ -1,0 +1,30 @@
+package dengine.machine.service;
+
+import java.util.Map;
+
+/// What other threads need to know about a service's replicated state, as of the last batch.
+///
+/// @param firstEvent the number of the oldest event in the feed
+/// @param feedIsFull whether a consumer is so far behind that commands must be rejected
+/// @param consumers the number of the last event that each has processed
+/// @param nextWallTime when the next timer for a time of day is due
+/// @param callers the number of remote callers that are remembered
+public record ServiceSummary(
+    long firstEvent,
+    long lastEvent,
+    long feedBytes,
+    boolean feedIsFull,
+    Map<String, Long> consumers,
+    int timers,
+    long timerBytes,
+    long nextWallTime,
+    int callers) {
+
+  static final ServiceSummary EMPTY =
+      new ServiceSummary(1, 0, 0, false, Map.of(), 0, 0, Long.MAX_VALUE, 0);
+
+  /// The number of events that the slowest consumer has yet to process.
+  public long consumerLag() {
+    return consumers.values().stream().mapToLong(at -> lastEvent - at).max().orElse(0);
+  }
+}

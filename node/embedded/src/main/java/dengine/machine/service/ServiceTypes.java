@@ -1,0 +1,157 @@
+package dengine.machine.service;
+
+import dengine.machine.Codec;
+import dengine.api.InvalidRequestException;
+import dengine.api.service.Command;
+import dengine.api.service.Query;
+import dengine.json.Json;
+import dengine.json.JsonState;
+import dengine.machine.Service;
+import dengine.machine.session.MachineName;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// The functions of a [Service] and the formats of its types. Creating it checks them, so that a
+/// mistake stops the start of a node and not a command. Thread-safe.
+public final class ServiceTypes<S, E> {
+
+  /// The limit of an event, a timer, or a result for a remote caller.
+  static final int MAX_JSON_BYTES = 1 << 20;
+
+  final Service.Parts<S, E> parts;
+  final Json<Object> commands;
+  final Json<Object> timers;
+  private final Json<Object> queries;
+  private final @Nullable Json<E> events;
+  private final Map<Class<?>, Json<@Nullable Object>> commandResults = new HashMap<>();
+  private final Map<Class<?>, Json<@Nullable Object>> queryResults = new HashMap<>();
+
+  /// Null if the service has its own codec for the state.
+  final @Nullable JsonState<S> state;
+
+  /// @throws IllegalArgumentException if a type is not supported
+  @SuppressWarnings("ReferenceEquality") // two empty states may be equal
+  public ServiceTypes(Service<S, E> service) {
+    this.parts = service.parts();
+    MachineName.requireValid(parts.name);
+    if (parts.factory.get() == parts.factory.get()) {
+      throw new IllegalArgumentException(
+          "the factory of the service \"" + parts.name + "\" must create a new state each time");
+    }
+    this.commands = Json.variantsOf(parts.commands.keySet());
+    this.timers = Json.variantsOf(parts.timers.keySet());
+    this.queries = Json.variantsOf(parts.queries.keySet());
+    this.events = parts.events == Void.class ? null : Json.variants(parts.events);
+    this.state = parts.stateCodec == null ? new JsonState<>(parts.factory) : null;
+    for (Class<?> type : parts.commands.keySet()) {
+      commandResults.put(type, Json.value(Json.typeArgument(type, Command.class)));
+    }
+    for (Class<?> type : parts.queries.keySet()) {
+      queryResults.put(type, Json.value(Json.typeArgument(type, Query.class)));
+    }
+    for (Class<?> type : parts.since.keySet()) {
+      if (!parts.commands.containsKey(type)
+          && !parts.timers.containsKey(type)
+          && !(type.isRecord() && parts.events.isAssignableFrom(type))) {
+        throw new IllegalArgumentException(
+            "a version introduces %s, which is not a command, timer or event of the service"
+                .formatted(type.getName()));
+      }
+    }
+  }
+
+  /// The service's name.
+  public String name() {
+    return parts.name;
+  }
+
+  /// The version that introduced a command, a timer or an event.
+  int since(Object value) {
+    return parts.since.getOrDefault(value.getClass(), 1);
+  }
+
+  /// The format of events.
+  ///
+  /// @throws IllegalStateException if the service has none
+  Json<E> events() {
+    if (events == null) {
+      throw new IllegalStateException(
+          "the service \"" + name() + "\" has no events; pass their type to Service.of");
+    }
+    return events;
+  }
+
+  /// Reads events.
+  ///
+  /// @throws IllegalStateException if the service has none
+  public Codec.Decoder<E> eventDecoder() {
+    return events()::decode;
+  }
+
+  /// Reads a remote caller's command.
+  ///
+  /// @throws InvalidRequestException if it is malformed or unknown
+  public Object parseCommand(byte[] json) {
+    return parse(commands, json, "command");
+  }
+
+  /// Reads a remote caller's query.
+  ///
+  /// @throws InvalidRequestException if it is malformed or unknown
+  public Object parseQuery(byte[] json) {
+    return parse(queries, json, "query");
+  }
+
+  private Object parse(Json<Object> format, byte[] json, String kind) {
+    try {
+      return format.decode(json);
+    } catch (IOException malformed) {
+      throw new InvalidRequestException(
+          "not a %s of the service \"%s\": %s".formatted(kind, name(), malformed.getMessage()));
+    }
+  }
+
+  /// @throws InvalidRequestException if the service does not have this command
+  public void requireCommand(Object command) {
+    require(parts.commands.keySet(), command, "command");
+  }
+
+  /// @throws InvalidRequestException if the service does not have this query
+  public void requireQuery(Object query) {
+    require(parts.queries.keySet(), query, "query");
+  }
+
+  private void require(Set<Class<?>> known, Object request, String kind) {
+    if (!known.contains(request.getClass())) {
+      throw new InvalidRequestException(
+          "%s is not a %s of the service \"%s\"; add it with Service.%2$s"
+              .formatted(request.getClass().getName(), kind, name()));
+    }
+  }
+
+  /// Encodes the result of a command or a query for a remote caller.
+  byte[] encodeResult(Object request, boolean isQuery, @Nullable Object result) {
+    var format = (isQuery ? queryResults : commandResults).get(request.getClass());
+    return encode(Objects.requireNonNull(format), result, "result");
+  }
+
+  /// @throws IllegalArgumentException if the value cannot be encoded, or is too large
+  static <T extends @Nullable Object> byte[] encode(Json<T> format, T value, String kind) {
+    byte[] json;
+    try {
+      json = format.encode(value);
+    } catch (IOException failure) {
+      throw new IllegalArgumentException(
+          "the " + kind + " cannot be encoded: " + failure.getMessage(), failure);
+    }
+    if (json.length > MAX_JSON_BYTES) {
+      throw new IllegalArgumentException(
+          "the %s has %d bytes as JSON, permitted: %d".formatted(kind, json.length, MAX_JSON_BYTES));
+    }
+    return json;
+  }
+}

@@ -1,0 +1,37 @@
+package dengine.machine.service;
+
+import dengine.machine.session.CallerTable;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/// The format in which the [CallerTable] keeps an outcome: `kind:1`, and then JSON or a message.
+final class StoredOutcome {
+  private static final byte ENCODED = 1;
+  private static final byte REJECTED = 2;
+  private static final byte FAILED = 3;
+
+  private StoredOutcome() {}
+
+  static byte[] encode(Outcome outcome) {
+    return switch (outcome) {
+      case Outcome.Encoded(byte[] json) -> bytes(ENCODED, json);
+      case Outcome.Rejected(String why) -> bytes(REJECTED, why.getBytes(StandardCharsets.UTF_8));
+      case Outcome.Failed failed -> bytes(FAILED, failed.message().getBytes(StandardCharsets.UTF_8));
+      default -> throw new IllegalArgumentException("never stored: " + outcome);
+    };
+  }
+
+  private static byte[] bytes(byte kind, byte[] content) {
+    return ByteBuffer.allocate(1 + content.length).put(kind).put(content).array();
+  }
+
+  static Outcome decode(byte[] stored) {
+    byte[] content = Arrays.copyOfRange(stored, 1, stored.length);
+    return switch (stored[0]) {
+      case ENCODED -> new Outcome.Encoded(content);
+      case REJECTED -> new Outcome.Rejected(new String(content, StandardCharsets.UTF_8));
+      default -> new Outcome.Failed(new String(content, StandardCharsets.UTF_8), null);
+    };
+  }
+}

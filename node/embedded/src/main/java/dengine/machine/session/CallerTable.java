@@ -1,0 +1,127 @@
+package dengine.machine.session;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/// Deduplicates the commands of a service's remote callers. Such a caller does not apply the log,
+/// so it can learn the result of an earlier copy only from here. This is replicated state, owned by
+/// the thread that applies.
+///
+/// A result is kept until its caller confirms it, or until newer ones need the space. The sizes of
+/// results may differ between releases of an application, so they are not in the digest.
+public final class CallerTable {
+
+  /// The number of callers that are remembered. It is part of the format: all nodes must agree.
+  public static final int MAX_CALLERS = 1 << 14;
+
+  /// The most commands that may follow a caller's oldest pending one.
+  public static final int MAX_PENDING = 1 << 12;
+
+  private static final long MAX_RESULT_BYTES = 16 << 20;
+  private static final int OVERHEAD_BYTES = 128;
+
+  /// Identifies a command of a remote caller. The fields are those of an [Envelope].
+  public record Ticket(long caller, long number, long oldestPending, long since) {
+    public Ticket {
+      if (oldestPending < 1 || number < oldestPending || number - oldestPending >= MAX_PENDING
+          || number == Long.MAX_VALUE || since < 0) {
+        throw new IllegalArgumentException(
+            ("number = %d, oldest pending = %d, since = %d; permitted: 1 <= oldest pending <= number"
+                    + " < oldest pending + %d, and since >= 0")
+                .formatted(number, oldestPending, since, MAX_PENDING));
+      }
+    }
+  }
+
+  private record Key(long caller, long number) {}
+
+  private final SessionTable sessions;
+
+  /// Oldest first.
+  private final LinkedHashMap<Key, byte[]> results = new LinkedHashMap<>();
+
+  private final TreeSet<Key> byCaller =
+      new TreeSet<>(Comparator.comparingLong(Key::caller).thenComparingLong(Key::number));
+  private long resultBytes;
+
+  /// @param maxCallers [#MAX_CALLERS], or fewer in a test
+  public CallerTable(int maxCallers) {
+    this.sessions = new SessionTable(maxCallers);
+  }
+
+  /// Decides about the command at this index, and drops the results that it confirms.
+  public Verdict admit(Ticket ticket, long index) {
+    long caller = ticket.caller();
+    Key pending = new Key(caller, ticket.oldestPending());
+    for (Key key = byCaller.lower(pending);
+        key != null && key.caller == caller;
+        key = byCaller.lower(pending)) {
+      drop(key);
+    }
+    return sessions.admit(
+        new Envelope(0, 1, caller, ticket.number(), ticket.oldestPending(), ticket.since()), index);
+  }
+
+  /// Keeps the result of a command's first copy.
+  public void keep(Ticket ticket, byte[] result) {
+    keep(new Key(ticket.caller(), ticket.number()), result);
+    while (resultBytes > MAX_RESULT_BYTES) {
+      drop(results.firstEntry().getKey());
+    }
+  }
+
+  private void keep(Key key, byte[] result) {
+    drop(key);
+    results.put(key, result);
+    byCaller.add(key);
+    resultBytes += result.length + OVERHEAD_BYTES;
+  }
+
+  private void drop(Key key) {
+    byte[] result = results.remove(key);
+    if (result != null) {
+      byCaller.remove(key);
+      resultBytes -= result.length + OVERHEAD_BYTES;
+    }
+  }
+
+  /// The result of a command's first copy, if it is still kept.
+  public Optional<byte[]> result(Ticket ticket) {
+    return Optional.ofNullable(results.get(new Key(ticket.caller(), ticket.number())));
+  }
+
+  /// The number of callers that are remembered.
+  public int size() {
+    return sessions.size();
+  }
+
+  /// A hash of the sessions.
+  public long digest() {
+    return sessions.digest();
+  }
+
+  /// Writes the sessions, then `count:4`, and for each result `caller:8 number:8 length:4 bytes`.
+  public void write(DataOutputStream out) throws IOException {
+    sessions.write(out);
+    out.writeInt(results.size());
+    for (Map.Entry<Key, byte[]> result : results.entrySet()) {
+      out.writeLong(result.getKey().caller);
+      out.writeLong(result.getKey().number);
+      SizedBytes.write(result.getValue(), out);
+    }
+  }
+
+  /// Fills an empty table with what [#write] wrote.
+  public void read(DataInputStream in) throws IOException {
+    sessions.read(in);
+    for (int count = in.readInt(); count > 0; count--) {
+      keep(new Key(in.readLong(), in.readLong()), SizedBytes.read(in));
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package dengine.machine.typed;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/// Logs unexpected exceptions from an application's code. A bug may strike with every command, so
+/// each class of exception is logged at most once a minute. Thread-safe.
+public final class FailureLog {
+  private static final System.Logger LOG = System.getLogger(FailureLog.class.getName());
+  private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private record Line(long time, long suppressed) {}
+
+  private final String machine;
+  private final Map<List<?>, Line> lines = new HashMap<>();
+
+  /// @param machine the name of the state machine
+  public FailureLog(String machine) {
+    this.machine = machine;
+  }
+
+  /// @param event the name of the event in the log
+  /// @param fields describe what failed, as `key=value` pairs
+  public void report(String event, Supplier<String> fields, Throwable failure) {
+    long suppressed = admit(List.of(event, failure.getClass()));
+    if (suppressed >= 0) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=%s machine=%s %s suppressed=%d".formatted(event, machine, fields.get(), suppressed),
+          failure);
+    }
+  }
+
+  /// Returns the number of lines that were left out before this one, or -1 to leave it out too.
+  private synchronized long admit(List<?> kind) {
+    long now = System.nanoTime();
+    Line last = lines.get(kind);
+    if (last != null && now - last.time < INTERVAL_NANOS) {
+      lines.put(kind, new Line(last.time, last.suppressed + 1));
+      return -1;
+    }
+    lines.put(kind, new Line(now, 0));
+    return last == null ? 0 : last.suppressed;
+  }
+}

@@ -1,0 +1,17 @@
+package dengine.api.service;
+
+import java.util.Objects;
+
+/// Thrown by a service to decline a command or a query, such as a reservation for a show that is
+/// sold out. The caller gets an exception of this class with the same message. It is an expected
+/// outcome, so no node logs it.
+///
+/// Throw it before you change the state, because nothing is rolled back.
+public final class CommandRejectedException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  /// @param message tells the caller why
+  public CommandRejectedException(String message) {
+    super(Objects.requireNonNull(message, "message"));
+  }
+}

@@ -1,0 +1,66 @@
+package dengine.api.service;
+
+import dengine.api.ClusterUnavailableException;
+import dengine.api.OutcomeUnknownException;
+import dengine.api.ReadPolicy;
+import dengine.api.RejectedException;
+import dengine.api.ResultUnavailableException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Calls a replicated service. A `ServiceReplica` does that inside a member of the cluster, and a
+/// `ReplicaClient` over the network. Calls wait for a leader until their deadline. Thread-safe.
+///
+/// @param <E> the type of the service's events
+public interface ServiceClient<E> extends AutoCloseable {
+
+  /// Applies a command exactly once, and returns its result. The command is retried through leader
+  /// changes until the default deadline.
+  ///
+  /// @throws CommandRejectedException if the service declined it
+  /// @throws ServiceFailedException if the service has a bug
+  /// @throws RejectedException if it was not applied and never will be, for example because the
+  ///     service does not know it, or is overloaded
+  /// @throws ResultUnavailableException if it was applied, but its result is lost
+  /// @throws OutcomeUnknownException if it may have been applied, or may still be, at most once
+  <R extends @Nullable Object> R submit(Command<R> command);
+
+  /// Like [#submit(Command)], with another deadline.
+  <R extends @Nullable Object> R submit(Command<R> command, Duration deadline);
+
+  /// Like [#submit(Command)], without blocking. Commands that are pending at the same time may be
+  /// applied in any order. Cancelling the future does not withdraw the command.
+  <R extends @Nullable Object> CompletableFuture<R> submitAsync(Command<R> command);
+
+  /// Runs a linearizable query: it sees every command that has returned, on any node.
+  ///
+  /// @throws CommandRejectedException if the service declined it
+  /// @throws ServiceFailedException if the service has a bug
+  /// @throws ClusterUnavailableException if no node could serve it within the default deadline
+  default <R extends @Nullable Object> R query(Query<R> query) {
+    return query(query, ReadPolicy.LINEARIZABLE);
+  }
+
+  /// Like [#query(Query)], with another consistency.
+  <R extends @Nullable Object> R query(Query<R> query, ReadPolicy policy);
+
+  /// Like [#query(Query)], without blocking.
+  <R extends @Nullable Object> CompletableFuture<R> queryAsync(Query<R> query);
+
+  /// Delivers the events of all commands that are submitted after this call has returned.
+  ///
+  /// @throws ClusterUnavailableException if the end of the feed could not be read in time
+  Subscription subscribe(Consumer<Event<E>> listener);
+
+  /// Delivers the events after a position, in order and each once. The listener gets one event at a
+  /// time, and may block or call the service.
+  ///
+  /// @param after the number of the last event that the caller has seen; 0 for none
+  Subscription subscribe(long after, Consumer<Event<E>> listener);
+
+  /// Ends all subscriptions and releases the client's resources.
+  @Override
+  void close();
+}

@@ -1,0 +1,15 @@
+package dengine.api.service;
+
+import org.jspecify.annotations.Nullable;
+
+/// Thrown when a service has a bug: it threw something other than a [CommandRejectedException], or
+/// returned a result that cannot be sent. The node's log has the details. Changes that a command
+/// had already made to the state remain.
+public final class ServiceFailedException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  /// @param cause what the service threw; null for a remote caller
+  public ServiceFailedException(String message, @Nullable Throwable cause) {
+    super(message, cause);
+  }
+}

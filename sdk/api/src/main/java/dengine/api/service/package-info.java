@@ -1,0 +1,6 @@
+/// What the callers of a replicated service compile against: its commands, queries and events, and
+/// the [dengine.api.service.ServiceClient] that sends them.
+@NullMarked
+package dengine.api.service;
+
+import org.jspecify.annotations.NullMarked;
