@@ -188,10 +188,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   private EventCursor.Receiver receiver(Consumer<Event<E>> listener) {
     Objects.requireNonNull(listener, "listener");
     Codec.Decoder<E> decoder = service.types().eventDecoder();
-    return (number, json) -> {
-      listener.accept(new Event<>(number, decoder.decode(json)));
-      return true;
-    };
+    return (number, json) -> listener.accept(new Event<>(number, decoder.decode(json)));
   }
 
   /// {@inheritDoc} A service has no users, so [Admin#auth] throws an [InvalidRequestException].

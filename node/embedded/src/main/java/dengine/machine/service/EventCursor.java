@@ -1,5 +1,6 @@
 package dengine.machine.service;
 
+import dengine.engine.ReplicaStatus;
 import java.util.concurrent.atomic.AtomicLong;
 import dengine.api.service.Subscription;
 import dengine.engine.Node;
@@ -22,11 +23,16 @@ public final class EventCursor implements Subscription {
       return true;
     }
 
-    /// Processes an event, and returns whether the cursor moves past it. An exception ends the
-    /// cursor.
-    boolean accept(long number, byte[] json) throws IOException;
+    /// Processes an event.
+    void accept(long number, byte[] json) throws IOException;
 
-    /// A series of events has been offered, and the position is up to date.
+    /// Handles a failure to read or process the next event, and returns whether the cursor stays
+    /// open to try again. By default it ends.
+    default boolean retries(Throwable failure) {
+      return false;
+    }
+
+    /// An attempt to deliver has ended, and the position is up to date.
     default void paused() {}
   }
 
@@ -60,10 +66,15 @@ public final class EventCursor implements Subscription {
   private void deliver() {
     int seen = wakes.get();
     boolean more = false;
-    try {
-      more = deliverPage();
-    } catch (Throwable failure) {
-      end(failure);
+    if (mayDeliver() && !isRepairing()) {
+      try {
+        more = deliverPage();
+      } catch (Throwable failure) {
+        if (!receiver.retries(failure)) {
+          end(failure);
+        }
+      }
+      receiver.paused();
     }
     if (!closed && (more || wakes.addAndGet(-seen) > 0)) {
       node.executeCallback(this::deliver);
@@ -72,33 +83,31 @@ public final class EventCursor implements Subscription {
 
   /// Returns whether there may be more.
   private boolean deliverPage() throws IOException {
-    if (!mayDeliver()) {
-      return false;
-    }
     long number = position.get();
     List<byte[]> page = feed.apply(number);
-    if (page.isEmpty()) {
-      return false;
-    }
-    try {
-      for (byte[] json : page) {
-        if (position.get() != number) {
-          return true;
-        }
-        if (!mayDeliver() || !receiver.accept(++number, json)) {
-          return false;
-        }
-        skipTo(number);
+    for (byte[] json : page) {
+      if (position.get() != number) {
+        return true;
       }
-      return page.size() == PAGE_EVENTS;
-    } finally {
-      receiver.paused();
+      if (!mayDeliver()) {
+        return false;
+      }
+      receiver.accept(++number, json);
+      skipTo(number);
     }
+    return page.size() == PAGE_EVENTS;
+  }
+
+  private boolean mayDeliver() {
+    return !closed && receiver.isReady();
   }
 
   /// The events of a state that is being repaired may be wrong.
-  private boolean mayDeliver() {
-    return !closed && receiver.isReady() && node.trustedIndex() == Long.MAX_VALUE;
+  private boolean isRepairing() {
+    return node.replicas()
+        .member(node.id())
+        .filter(self -> self.state() == ReplicaStatus.State.REPAIRING)
+        .isPresent();
   }
 
   /// Moves forward to a position, unless the cursor is already past it.

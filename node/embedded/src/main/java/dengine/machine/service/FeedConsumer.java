@@ -1,5 +1,6 @@
 package dengine.machine.service;
 
+import java.io.IOException;
 import dengine.engine.Node;
 import java.util.concurrent.TimeUnit;
 
@@ -75,21 +76,19 @@ final class FeedConsumer implements EventCursor.Receiver {
   }
 
   @Override
-  public boolean accept(long number, byte[] json) {
-    try {
-      var unused = action.accept(number, json);
-      retryNanos = FIRST_RETRY_NANOS;
-      return true;
-    } catch (Throwable failure) {
-      activity.consumerFailures.increment();
-      activity.log.report(
-          "consumer-failed",
-          () -> "consumer=%s number=%d detail=\"the event is retried\"".formatted(name, number),
-          failure);
-      retryAt = node.clock().nanoTime() + retryNanos;
-      retryNanos = Math.min(2 * retryNanos, LAST_RETRY_NANOS);
-      return false;
-    }
+  public void accept(long number, byte[] json) throws IOException {
+    action.accept(number, json);
+    retryNanos = FIRST_RETRY_NANOS;
+  }
+
+  @Override
+  public boolean retries(Throwable failure) {
+    activity.consumerFailures.increment();
+    activity.log.report(
+        "consumer-failed", () -> "consumer=" + name + " detail=\"the event is retried\"", failure);
+    retryAt = node.clock().nanoTime() + retryNanos;
+    retryNanos = Math.min(2 * retryNanos, LAST_RETRY_NANOS);
+    return true;
   }
 
   @Override
