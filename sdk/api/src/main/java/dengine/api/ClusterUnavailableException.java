@@ -3,7 +3,10 @@ package dengine.api;
 /// Thrown when no node could serve the call: there was no leader, no quorum or no connection, the
 /// node was not ready, or a read's deadline passed. A write that fails with this exception was
 /// never appended to the log.
-public final class ClusterUnavailableException extends RejectedException {
+///
+/// Its subclass [ClusterVersionException] means that the call needs a newer cluster version.
+public sealed class ClusterUnavailableException extends RejectedException
+    permits ClusterVersionException {
 
   private static final long serialVersionUID = 1L;
 

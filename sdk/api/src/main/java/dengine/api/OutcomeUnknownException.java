@@ -3,7 +3,10 @@ package dengine.api;
 /// Thrown when a write may or may not take effect, now or a little later: its deadline passed, the
 /// leader lost its leadership, or the connection broke after the write was sent. A retry is safe
 /// only for an idempotent write, or for a compare-and-swap whose value no other client writes.
-public final class OutcomeUnknownException extends DEngineException {
+///
+/// Its subclass [ResultUnavailableException] means that the write did take effect.
+public sealed class OutcomeUnknownException extends DEngineException
+    permits ResultUnavailableException {
 
   private static final long serialVersionUID = 1L;
 
