@@ -1,5 +1,6 @@
 package dengine.machine;
 
+import dengine.json.Json;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -45,21 +46,24 @@ public interface Codec<T> {
   /// single record has the same format, so it can become one of several later.
   ///
   /// Components may be primitives and their wrappers, strings, enums, `UUID`, `BigDecimal`,
-  /// `BigInteger`, `Instant`, `Duration`, `LocalDate`, records, sealed interfaces, and arrays,
-  /// collections and maps of these. The keys of a map must be single values such as strings. On the
-  /// module path, open their package to `com.google.gson`.
+  /// `BigInteger`, the value types of `java.time`, records, sealed interfaces, and optionals,
+  /// arrays, collections and maps of these. On the module path, open their package to
+  /// `com.google.gson`. A map whose keys are not single values is written as an array of pairs. A
+  /// `byte[]` is written as an array of numbers, and can also be read from Base64.
+  ///
+  /// Encoding fails for a null key in a map, for NaN and infinities, for a number with more than
+  /// 10,000 digits, and for more than 255 levels of nesting.
   ///
   /// The names of records, components and enum constants are part of the format. A component that
-  /// the bytes lack is null or 0. An unknown name is an error unless its value is null, so a
-  /// command with a new component that is not null needs a new `requiredVersion`. A record's
-  /// constructor runs on every node and in every replay of the log, so it must be deterministic,
-  /// and must keep accepting old commands.
+  /// the bytes lack is null, 0 or an empty optional. An unknown name is an error unless its value
+  /// is null, so a command with a new component that is neither null nor an empty optional needs a
+  /// new `requiredVersion`. A record's constructor runs on every node and in every replay of the
+  /// log, so it must be deterministic, and must keep accepting old commands.
   ///
   /// @throws IllegalArgumentException if a type is not supported
   static <T> Codec<T> json(Class<T> type) {
-    Codec<String> text = string();
-    JsonFormat<T> json = new JsonFormat<>(type);
-    return of(value -> text.encode(json.format(value)), bytes -> json.parse(text.decode(bytes)));
+    Json<T> json = Json.variantsAsReleased(type);
+    return of(json::encode, json::decode);
   }
 
   /// A codec made of two functions.

@@ -1,0 +1,164 @@
+package dengine.json;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import com.google.gson.TypeAdapter;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Type;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.PriorityBlockingQueue;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// What the classes of collections and maps imply about their behavior.
+final class Containers {
+  private static final Pattern IMMUTABLE =
+      Pattern.compile("Immutable|Unmodifiable|Collections\\$(Empty|Singleton|Copies)");
+
+  private static final ClassValue<Boolean> IS_IMMUTABLE =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          return IMMUTABLE.matcher(type.getName()).find();
+        }
+      };
+
+  /// The first of these that fits the declared type is used.
+  private static final List<Supplier<Object>> DEFAULTS =
+      List.of(
+          ArrayList::new,
+          LinkedHashSet::new,
+          TreeSet::new,
+          ArrayDeque::new,
+          LinkedHashMap::new,
+          TreeMap::new,
+          ConcurrentHashMap::new);
+
+  private Containers() {}
+
+  /// Creates empty instances of a declared type.
+  static Supplier<Object> factory(Gson gson, Type type) {
+    Class<?> raw = Types.raw(type);
+    for (Supplier<Object> factory : DEFAULTS) {
+      Class<?> made = factory.get().getClass();
+      if (made == raw || (Modifier.isAbstract(raw.getModifiers()) && raw.isAssignableFrom(made))) {
+        return factory;
+      }
+    }
+    TypeAdapter<Object> adapter = Members.builtIn(gson, type);
+    boolean isMap = Map.class.isAssignableFrom(raw);
+    return () -> raw.cast(adapter.fromJsonTree(isMap ? new JsonObject() : new JsonArray()));
+  }
+
+  static boolean isImmutable(Object container) {
+    return IS_IMMUTABLE.get(container.getClass());
+  }
+
+  static boolean canRefill(@Nullable Object initial) {
+    return (initial instanceof Collection || initial instanceof Map)
+        && !isImmutable(initial)
+        && !isView(initial)
+        && !initial.getClass().getName().equals("java.util.Arrays$ArrayList");
+  }
+
+  static boolean isSequence(Object container) {
+    return !(container instanceof Set || container instanceof Map || isSorted(container));
+  }
+
+  static boolean isSorted(Object container) {
+    return container instanceof SortedSet
+        || container instanceof SortedMap
+        || container instanceof EnumSet
+        || container instanceof EnumMap
+        || container instanceof PriorityQueue
+        || container instanceof PriorityBlockingQueue;
+  }
+
+  static @Nullable Comparator<?> comparator(Object container) {
+    if (container instanceof SortedSet<?> set) {
+      return set.comparator();
+    }
+    if (container instanceof SortedMap<?, ?> map) {
+      return map.comparator();
+    }
+    if (container instanceof PriorityQueue<?> queue) {
+      return queue.comparator();
+    }
+    return container instanceof PriorityBlockingQueue<?> queue ? queue.comparator() : null;
+  }
+
+  /// Fails unless the contents of `value` would behave the same in a container like `restored`.
+  static void requireRestorable(Object value, Object restored) throws JsonException {
+    if (value.getClass() != restored.getClass()) {
+      String name = value.getClass().getName();
+      if (isView(value)) {
+        throw new JsonException(
+            name + " is a view of another collection, and would be restored as a copy; copy it");
+      }
+      if (isSorted(value) != isSorted(restored)
+          || isSequence(value) != isSequence(restored)
+          || (value instanceof Set) != (restored instanceof Set)
+          || (isLinked(value) && !isLinked(restored))
+          || !(isImmutable(value) || (isJdk(value) && isJdk(restored)))) {
+        throw new JsonException(
+            ("a %s would be restored as a %s; declare it with its own class, or create it in the"
+                    + " initializer of a top-level field of the state and do not replace it")
+                .formatted(name, restored.getClass().getName()));
+      }
+    }
+    requireSameComparator(value, restored);
+  }
+
+  /// Comparators have no useful `equals`, so this compares their classes.
+  static void requireSameComparator(Object value, Object restored) throws JsonException {
+    Comparator<?> actual = comparator(value);
+    Comparator<?> expected = comparator(restored);
+    if (actual == null || expected == null
+        ? actual != null || expected != null
+        : actual.getClass() != expected.getClass()) {
+      throw new JsonException(
+          ("the comparator of this %s would not be restored; make the elements Comparable, or"
+                  + " create it in the initializer of a top-level field of the state")
+              .formatted(value.getClass().getName()));
+    }
+  }
+
+  private static boolean isLinked(Object container) {
+    return container instanceof LinkedHashMap || container instanceof LinkedHashSet;
+  }
+
+  private static boolean isJdk(Object container) {
+    return container.getClass().getName().startsWith("java.");
+  }
+
+  /// The results of `keySet`, `values`, `subList` and the like.
+  private static boolean isView(Object container) {
+    if (isImmutable(container) || !isJdk(container)) {
+      return false;
+    }
+    if (container instanceof ConcurrentHashMap.KeySetView<?, ?> keys) {
+      return keys.getMappedValue() == null;
+    }
+    Class<?> owner = container.getClass().getEnclosingClass();
+    return owner != null
+        && (Map.class.isAssignableFrom(owner) || Collection.class.isAssignableFrom(owner));
+  }
+}

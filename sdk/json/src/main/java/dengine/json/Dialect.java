@@ -1,0 +1,21 @@
+package dengine.json;
+
+
+/// The uses of the format, which differ in what they permit.
+enum Dialect {
+  /// `Codec.json`, whose bytes release 0.3.0 must be able to read. That release wrote values of
+  /// any depth, but its Gson reads 255 levels.
+  RELEASED(255, 1000),
+  /// Commands, results and events, which may come from remote callers.
+  MESSAGE(255, 255),
+  /// Snapshots. They may contain mutable objects, and numbers of any size.
+  STATE(1000, 1000);
+
+  final int maxWriteDepth;
+  final int maxReadDepth;
+
+  Dialect(int maxWriteDepth, int maxReadDepth) {
+    this.maxWriteDepth = maxWriteDepth;
+    this.maxReadDepth = maxReadDepth;
+  }
+}

@@ -1,0 +1,245 @@
+package dengine.json;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// A parser for exactly the syntax of RFC 8259. Used by one thread, for one value.
+final class JsonInput {
+  static final Pattern NUMBER =
+      Pattern.compile("-?(?:0|[1-9][0-9]*+)(?:\\.[0-9]++)?(?:[eE][+-]?[0-9]++)?");
+
+  private static final Pattern ZERO = Pattern.compile("0(?:\\.0++)?");
+  private static final int END = -1;
+  private static final int BUFFER_CHARS = 8192;
+
+  final Members.Source members = new Members.Source();
+
+  private final Dialect dialect;
+  private final @Nullable Reader source;
+  private final char[] buffer;
+  private final StringBuilder token = new StringBuilder();
+  private int position;
+  private int limit;
+  private long consumed;
+  private int depth;
+
+  private JsonInput(Dialect dialect, @Nullable Reader source, char[] buffer, int limit) {
+    this.dialect = dialect;
+    this.source = source;
+    this.buffer = buffer;
+    this.limit = limit;
+  }
+
+  static JsonInput of(Dialect dialect, byte[] utf8) throws JsonException {
+    try {
+      CharBuffer text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8));
+      return new JsonInput(dialect, null, text.array(), text.limit());
+    } catch (CharacterCodingException malformed) {
+      throw new JsonException("the JSON is not valid UTF-8", malformed);
+    }
+  }
+
+  static JsonInput of(Dialect dialect, InputStream in) {
+    Reader source = new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder());
+    return new JsonInput(dialect, source, new char[BUFFER_CHARS], 0);
+  }
+
+  Dialect dialect() {
+    return dialect;
+  }
+
+  @Nullable Object value(Shape shape) throws IOException {
+    return skipNull() ? shape.ofNull() : shape.read(this);
+  }
+
+  boolean skipNull() throws IOException {
+    if (peek() != 'n') {
+      return false;
+    }
+    word("null");
+    return true;
+  }
+
+  /// Enters an array or an object, and returns whether it has a first element.
+  boolean open(char opening, char closing) throws IOException {
+    expect(opening);
+    if (++depth > dialect.maxReadDepth) {
+      throw JsonException.tooDeep(dialect.maxReadDepth);
+    }
+    return !close(closing);
+  }
+
+  /// Returns whether another element follows, and leaves the array or object if not.
+  boolean more(char closing) throws IOException {
+    if (peek() == ',') {
+      position++;
+      return true;
+    }
+    if (close(closing)) {
+      return false;
+    }
+    throw expected("',' or '" + closing + "'");
+  }
+
+  String name() throws IOException {
+    String name = string();
+    expect(':');
+    return name;
+  }
+
+  String string() throws IOException {
+    if (peek() != '"') {
+      throw expected("a string");
+    }
+    position++;
+    token.setLength(0);
+    for (int next = current(); next != '"'; next = current()) {
+      if (next < ' ') {
+        throw expected("the rest of the string, with control characters escaped");
+      }
+      position++;
+      token.append(next == '\\' ? escaped() : (char) next);
+    }
+    position++;
+    return token.toString();
+  }
+
+  /// The text of a string, a number or a boolean.
+  String scalar(String description) throws IOException {
+    int first = peek();
+    if (first == '"') {
+      return string();
+    }
+    if (first == 't' || first == 'f') {
+      return word(first == 't' ? "true" : "false");
+    }
+    token.setLength(0);
+    for (int next = first; "0123456789+-.eE".indexOf(next) >= 0; next = current()) {
+      token.append((char) next);
+      position++;
+    }
+    if (token.length() == 0) {
+      throw expected(description);
+    }
+    String number = token.toString();
+    if (!isNumber(number)) {
+      throw new JsonException(JsonException.quote(number) + " is not a JSON number");
+    }
+    return number;
+  }
+
+  static boolean isNumber(String text) {
+    boolean digits = !text.isEmpty() && text.charAt(0) != '0';
+    for (int i = 0; digits && i < text.length(); i++) {
+      digits = text.charAt(i) >= '0' && text.charAt(i) <= '9';
+    }
+    return digits || NUMBER.matcher(text).matches();
+  }
+
+  /// Skips what a newer release writes for a field that it does not use. Returns false, and leaves
+  /// the parser unusable, if the value is anything else.
+  boolean skipDefault() throws IOException {
+    if (skipNull()) {
+      return true;
+    }
+    if (dialect == Dialect.RELEASED) {
+      return false;
+    }
+    return switch (peek()) {
+      case '[' -> !open('[', ']');
+      case '{' -> !open('{', '}');
+      case '"' -> Set.of("", "\0").contains(string());
+      case 'f' -> word("false").equals("false");
+      default -> ZERO.matcher(scalar("a value")).matches();
+    };
+  }
+
+  void end() throws IOException {
+    if (peek() != END) {
+      throw expected("the end of the JSON");
+    }
+  }
+
+  /// The first character of the next token.
+  int peek() throws IOException {
+    int next = current();
+    while (next == ' ' || next == '\n' || next == '\r' || next == '\t') {
+      position++;
+      next = current();
+    }
+    return next;
+  }
+
+  JsonException expected(String what) throws IOException {
+    int next = current();
+    String found = next == END ? "the end" : JsonException.quote(String.valueOf((char) next));
+    return new JsonException(
+        "expected %s at character %d, but found %s"
+            .formatted(what, consumed + position + 1, found));
+  }
+
+  private boolean close(char closing) throws IOException {
+    if (peek() != closing) {
+      return false;
+    }
+    position++;
+    depth--;
+    return true;
+  }
+
+  private void expect(char wanted) throws IOException {
+    if (peek() != wanted) {
+      throw expected("'" + wanted + "'");
+    }
+    position++;
+  }
+
+  private String word(String word) throws IOException {
+    for (int i = 0; i < word.length(); i++) {
+      if (current() != word.charAt(i)) {
+        throw expected(word);
+      }
+      position++;
+    }
+    return word;
+  }
+
+  private char escaped() throws IOException {
+    int kind = "\"\\/bfnrtu".indexOf(current());
+    if (kind < 0) {
+      throw expected("an escape sequence");
+    }
+    if (buffer[position++] != 'u') {
+      return "\"\\/\b\f\n\r\t".charAt(kind);
+    }
+    int code = 0;
+    for (int i = 0; i < 4; i++) {
+      int next = current();
+      int digit = next > 'f' ? -1 : Character.digit(next, 16);
+      if (digit < 0) {
+        throw expected("a hexadecimal digit");
+      }
+      position++;
+      code = code * 16 + digit;
+    }
+    return (char) code;
+  }
+
+  private int current() throws IOException {
+    if (position == limit && source != null) {
+      consumed += limit;
+      position = 0;
+      limit = Math.max(0, source.read(buffer));
+    }
+    return position < limit ? buffer[position] : END;
+  }
+}

@@ -1,0 +1,110 @@
+package dengine.json;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/// Prints JSON without whitespace. Used by one thread, for one value.
+final class JsonOutput {
+  private static final int BUFFER_CHARS = 8192;
+
+  final Visit visit;
+
+  private final Dialect dialect;
+  private final @Nullable OutputStream sink;
+  private final StringBuilder text = new StringBuilder(128);
+  private boolean needsComma;
+
+  /// @param sink null to collect the text for [#toBytes]
+  JsonOutput(Dialect dialect, @Nullable OutputStream sink) {
+    this.dialect = dialect;
+    this.sink = sink;
+    this.visit = new Visit(dialect);
+  }
+
+  Dialect dialect() {
+    return dialect;
+  }
+
+  void value(Shape shape, @Nullable Object value) throws IOException {
+    if (value == null) {
+      var unused = shape.ofNull(); // fails for a primitive
+      literal("null");
+    } else {
+      shape.write(value, this);
+    }
+    if (text.length() >= BUFFER_CHARS) {
+      drain();
+    }
+  }
+
+  void open(char opening) throws JsonException {
+    visit.descend();
+    separate();
+    text.append(opening);
+    needsComma = false;
+  }
+
+  void close(char closing) {
+    visit.ascend();
+    text.append(closing);
+    needsComma = true;
+  }
+
+  void name(String name) throws JsonException {
+    string(name);
+    text.append(':');
+    needsComma = false;
+  }
+
+  void literal(String literal) {
+    separate();
+    text.append(literal);
+  }
+
+  void string(String value) throws JsonException {
+    separate();
+    text.append('"');
+    int index = 0;
+    while (index < value.length()) {
+      int point = value.codePointAt(index);
+      character(point);
+      index += Character.charCount(point);
+    }
+    text.append('"');
+  }
+
+  void drain() throws IOException {
+    if (sink != null) {
+      sink.write(toBytes());
+      text.setLength(0);
+    }
+  }
+
+  byte[] toBytes() {
+    return text.toString().getBytes(StandardCharsets.UTF_8);
+  }
+
+  private void separate() {
+    if (needsComma) {
+      text.append(',');
+    }
+    needsComma = true;
+  }
+
+  private void character(int point) throws JsonException {
+    boolean unpaired = point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE;
+    if (unpaired && dialect == Dialect.RELEASED) {
+      throw new JsonException("the string has an unpaired surrogate, which UTF-8 cannot encode");
+    }
+    int escape = point > '\\' ? -1 : "\"\\\b\f\n\r\t".indexOf(point);
+    if (escape >= 0) {
+      text.append('\\').append("\"\\bfnrt".charAt(escape));
+    } else if (point < ' ' || unpaired || point == 0x2028 || point == 0x2029) {
+      text.append("\\u").append(Integer.toHexString(0x10000 | point), 1, 5);
+    } else {
+      text.appendCodePoint(point);
+    }
+  }
+}

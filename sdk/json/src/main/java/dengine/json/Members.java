@@ -1,0 +1,203 @@
+package dengine.json;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.InstanceCreator;
+import com.google.gson.TypeAdapter;
+import com.google.gson.TypeAdapterFactory;
+import com.google.gson.reflect.TypeToken;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import com.google.gson.stream.JsonWriter;
+import java.io.IOException;
+import java.io.Reader;
+import java.io.Writer;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Gets and sets the fields of one class, whose package may be open to Gson only.
+///
+/// Gson's reflective adapter does the work, but no JSON is involved: the adapter of every field
+/// passes the value itself to a [Sink], or takes it from a [Source].
+final class Members {
+  /// Stands for a field without a value.
+  static final Object ABSENT = new Object();
+
+  /// Stands for an instance of an anonymous or local class, which Gson hides.
+  static final Object HIDDEN = new Object();
+
+  private static final TypeAdapterFactory PASS_THROUGH =
+      new TypeAdapterFactory() {
+        @Override
+        public <T> TypeAdapter<T> create(Gson gson, TypeToken<T> type) {
+          return new PassThrough<>();
+        }
+      };
+
+  private final Type type;
+  private final List<String> names;
+  private final Map<String, Integer> indexes = new HashMap<>();
+  private final TypeAdapter<Object> adapter;
+
+  Members(Gson gson, Type type, List<String> names) {
+    this.type = type;
+    this.names = names;
+    this.adapter = builtIn(gson, type);
+    names.forEach(name -> indexes.put(name, indexes.size()));
+  }
+
+  static GsonBuilder gson() {
+    return new GsonBuilder().registerTypeAdapterFactory(PASS_THROUGH);
+  }
+
+  /// Gson's own adapter for a type.
+  @SuppressWarnings("unchecked") // callers pass it only values of that type
+  static TypeAdapter<Object> builtIn(Gson gson, Type type) {
+    return (TypeAdapter<Object>) gson.getDelegateAdapter(PASS_THROUGH, TypeToken.get(type));
+  }
+
+  /// The index of a field, or -1.
+  int indexOf(String name) {
+    return indexes.getOrDefault(name, -1);
+  }
+
+  @Nullable Object[] absent() {
+    @Nullable Object[] values = new Object[names.size()];
+    Arrays.fill(values, ABSENT);
+    return values;
+  }
+
+  /// The values of the fields. Gson skips a field that refers to its owner, so that one is absent.
+  @Nullable Object[] get(Object owner, Sink sink) throws JsonException {
+    sink.indexes = indexes;
+    sink.values = absent();
+    try {
+      adapter.write(sink, owner);
+      return sink.values;
+    } catch (IOException | RuntimeException failure) {
+      throw failed("cannot get the fields of ", failure);
+    }
+  }
+
+  Object create(@Nullable Object[] values, Source source) throws JsonException {
+    return read(adapter, values, source);
+  }
+
+  /// Sets the fields of an existing object. This is slow, and meant for once per snapshot.
+  Object set(Object owner, @Nullable Object[] values, Source source) throws JsonException {
+    InstanceCreator<Object> existing = unused -> owner;
+    return read(builtIn(gson().registerTypeAdapter(type, existing).create(), type), values, source);
+  }
+
+  private Object read(TypeAdapter<Object> reader, @Nullable Object[] values, Source source)
+      throws JsonException {
+    source.names = names;
+    source.values = values;
+    source.index = 0;
+    try {
+      return reader.read(source);
+    } catch (IOException | RuntimeException failure) {
+      throw failed("cannot create ", failure);
+    }
+  }
+
+  /// Gson wraps the exception of a constructor or an accessor, and adds all the arguments.
+  private JsonException failed(String action, Exception failure) {
+    Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+    return new JsonException(action + Types.raw(type).getSimpleName() + ": " + cause, cause);
+  }
+
+  private static final class PassThrough<T> extends TypeAdapter<T> {
+    @Override
+    public void write(JsonWriter out, @Nullable T value) {
+      ((Sink) out).accept(value);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // the value was read with the shape of this field
+    public @Nullable T read(JsonReader in) {
+      return (T) ((Source) in).take();
+    }
+  }
+
+  /// Receives the fields of one object at a time.
+  static final class Sink extends JsonWriter {
+    private Map<String, Integer> indexes = Map.of();
+    private @Nullable Object[] values = {};
+    private int index;
+
+    Sink() {
+      super(Writer.nullWriter());
+    }
+
+    @Override
+    public JsonWriter beginObject() {
+      return this;
+    }
+
+    @Override
+    public JsonWriter name(String name) {
+      index = Objects.requireNonNull(indexes.get(name), name);
+      return this;
+    }
+
+    @Override
+    public JsonWriter nullValue() {
+      accept(HIDDEN);
+      return this;
+    }
+
+    @Override
+    public JsonWriter endObject() {
+      return this;
+    }
+
+    private void accept(@Nullable Object value) {
+      values[index] = value;
+    }
+  }
+
+  /// Supplies the fields of one object at a time.
+  static final class Source extends JsonReader {
+    private List<String> names = List.of();
+    private @Nullable Object[] values = {};
+    private int index;
+
+    Source() {
+      super(Reader.nullReader());
+    }
+
+    @Override
+    public JsonToken peek() {
+      return JsonToken.BEGIN_OBJECT;
+    }
+
+    @Override
+    public void beginObject() {}
+
+    @Override
+    public boolean hasNext() {
+      while (index < values.length && values[index] == ABSENT) {
+        index++;
+      }
+      return index < values.length;
+    }
+
+    @Override
+    public String nextName() {
+      return names.get(index);
+    }
+
+    @Override
+    public void endObject() {}
+
+    private @Nullable Object take() {
+      return values[index++];
+    }
+  }
+}

@@ -1,0 +1,176 @@
+package dengine.json;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// A record, or in state also a class with fields, as a JSON object.
+final class ObjectShape implements Shape {
+  /// @param location the class and the field, for error messages
+  record Member(String name, long nameHash, String location, Shape shape) {}
+
+  private final Class<?> type;
+  private final boolean isRecord;
+  private final Members access;
+  private final List<Member> members;
+
+  /// @param members filled in later, because a type may contain itself
+  ObjectShape(Class<?> type, Members access, List<Member> members) {
+    this.type = type;
+    this.isRecord = type.isRecord();
+    this.access = access;
+    this.members = members;
+  }
+
+  /// The shape of a whole state, whose collections are restored into those of `initial`.
+  ObjectShape asRoot(Object initial) throws JsonException {
+    @Nullable Object[] values = access.get(initial, new Members.Sink());
+    List<Member> refilled = new ArrayList<>();
+    for (Member member : members) {
+      Object value = values[refilled.size()];
+      Shape shape = member.shape();
+      if (shape instanceof ContainerShape container && Containers.canRefill(value)) {
+        shape = container.restoredInto(Objects.requireNonNull(value));
+      }
+      refilled.add(new Member(member.name(), member.nameHash(), member.location(), shape));
+    }
+    return new ObjectShape(type, access, refilled);
+  }
+
+  @Override
+  public void write(Object value, JsonOutput out) throws IOException {
+    @Nullable Object[] values = values(value, out.visit);
+    out.open('{');
+    for (int i = 0; i < values.length; i++) {
+      Member member = members.get(i);
+      try {
+        out.name(member.name());
+        out.value(member.shape(), values[i]);
+      } catch (JsonException problem) {
+        throw problem.in(member.location());
+      }
+    }
+    out.close('}');
+  }
+
+  @Override
+  public Object read(JsonInput in) throws IOException {
+    @Nullable Object[] values = readFields(in);
+    for (int i = 0; isRecord && i < values.length; i++) {
+      if (values[i] == Members.ABSENT && members.get(i).shape() instanceof OptionalShape optional) {
+        values[i] = optional.ofNull();
+      }
+    }
+    return access.create(values, in.members);
+  }
+
+  /// Reads a whole state. Sorted collections are filled last, because their comparators may use
+  /// the other fields.
+  Object readInto(Object initial, JsonInput in) throws IOException {
+    @Nullable Object[] values = readFields(in);
+    @Nullable Object[] initialValues = access.get(initial, new Members.Sink());
+    @Nullable Object[] contents = values.clone();
+    for (int i = 0; i < values.length; i++) {
+      if (values[i] instanceof ContainerShape.Contents || values[i] == Members.ABSENT) {
+        values[i] = initialValues[i];
+      }
+    }
+    if (!isRecord) {
+      access.set(initial, values, in.members);
+    }
+    for (boolean sorted : new boolean[] {false, true}) {
+      for (int i = 0; i < values.length; i++) {
+        if (contents[i] instanceof ContainerShape.Contents items) {
+          Object target = Objects.requireNonNull(values[i], members.get(i).location());
+          if ((Containers.comparator(target) != null) == sorted) {
+            refill(members.get(i), items, target);
+          }
+        }
+      }
+    }
+    return isRecord ? access.create(values, in.members) : initial;
+  }
+
+  @Override
+  public long digest(Object value, Digest digest) throws JsonException {
+    @Nullable Object[] values = values(value, digest.visit);
+    digest.visit.descend();
+    long sum = 0;
+    for (int i = 0; i < values.length; i++) {
+      sum += digest.field(members.get(i), values[i]);
+    }
+    digest.visit.ascend();
+    return Digest.mix('{', sum);
+  }
+
+  private static void refill(Member member, ContainerShape.Contents items, Object target)
+      throws JsonException {
+    try {
+      items.fill(target);
+    } catch (JsonException problem) {
+      throw problem.in(member.location());
+    }
+  }
+
+  private @Nullable Object[] values(Object value, Visit visit) throws JsonException {
+    if (value.getClass() != type) {
+      throw notExactly(value.getClass().getName(), type.getName());
+    }
+    if (!isRecord && !members.isEmpty()) {
+      visit.mutable(value);
+    }
+    @Nullable Object[] values = access.get(value, visit.members);
+    for (int i = 0; i < values.length; i++) {
+      if (values[i] == Members.ABSENT) {
+        throw Visit.shared(value).in(members.get(i).location());
+      }
+      if (values[i] == Members.HIDDEN) {
+        throw notExactly("an anonymous or local subclass", "its declared class")
+            .in(members.get(i).location());
+      }
+    }
+    return values;
+  }
+
+  private static JsonException notExactly(String actual, String declared) {
+    return new JsonException(
+        "%s would be restored as %s; declare the exact class, or a sealed interface"
+            .formatted(actual, declared));
+  }
+
+  private @Nullable Object[] readFields(JsonInput in) throws IOException {
+    @Nullable Object[] values = access.absent();
+    for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
+      String name = in.name();
+      int index = access.indexOf(name);
+      if (index < 0) {
+        skipUnknown(name, in);
+        continue;
+      }
+      Member member = members.get(index);
+      if (values[index] != Members.ABSENT) {
+        throw new JsonException("the field appears twice").in(member.location());
+      }
+      try {
+        values[index] = in.value(member.shape());
+      } catch (JsonException problem) {
+        throw problem.in(member.location());
+      }
+    }
+    return values;
+  }
+
+  /// Ignoring a value that another node understands would let the replicas diverge.
+  private void skipUnknown(String name, JsonInput in) throws IOException {
+    if (!in.skipDefault()) {
+      throw new JsonException(
+          "unknown field %s; %s has %s"
+              .formatted(
+                  JsonException.quote(name),
+                  type.getSimpleName(),
+                  members.stream().map(Member::name).toList()));
+    }
+  }
+}

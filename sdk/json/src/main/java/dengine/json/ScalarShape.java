@@ -1,0 +1,135 @@
+package dengine.json;
+
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A value with a text form, which can therefore be a key in a JSON object.
+///
+/// @param description what the text must be, for error messages
+/// @param zero the default value, if the type has one besides null
+record ScalarShape(
+    String description,
+    Kind kind,
+    boolean primitive,
+    @Nullable Object zero,
+    Function<String, Object> parser,
+    Function<Object, String> printer)
+    implements Shape {
+
+  enum Kind {
+    TEXT,
+    BOOLEAN,
+    INTEGER,
+    FLOATING,
+    BIG
+  }
+
+  /// Parsing takes quadratic time, and arithmetic on `1e999999999` exhausts the heap.
+  static final int MAX_DIGITS = 10_000;
+
+  private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
+
+  ScalarShape asPrimitive() {
+    return new ScalarShape(description, kind, true, zero, parser, printer);
+  }
+
+  @Override
+  public void write(Object value, JsonOutput out) throws IOException {
+    String text = print(value, out.dialect());
+    if (kind == Kind.TEXT || isNotFinite(text)) {
+      out.string(text);
+    } else {
+      out.literal(text);
+    }
+  }
+
+  /// Numbers may be quoted, because JavaScript cannot represent every `long`. Release 0.3.0 also
+  /// read a number as a string, so logs may rely on that.
+  @Override
+  public Object read(JsonInput in) throws IOException {
+    boolean onlyQuoted = kind == Kind.TEXT && in.dialect() != Dialect.RELEASED;
+    return parse(onlyQuoted ? in.string() : in.scalar(description), in.dialect());
+  }
+
+  @Override
+  public long digest(Object value, Digest digest) {
+    // Double.toString differs between JDKs, so floating-point numbers are hashed by their bits.
+    return switch (kind) {
+      case INTEGER -> Digest.mix('0', ((Number) value).longValue());
+      case FLOATING -> Digest.mix('.', Double.doubleToLongBits(((Number) value).doubleValue()));
+      case TEXT, BOOLEAN, BIG -> Digest.of(printer.apply(value));
+    };
+  }
+
+  @Override
+  public boolean isDefault(Object value) {
+    return value.equals(zero);
+  }
+
+  @Override
+  public @Nullable Object ofNull() throws JsonException {
+    if (primitive) {
+      throw new JsonException("expected " + description + ", but found null");
+    }
+    return null;
+  }
+
+  String print(Object value, Dialect dialect) throws JsonException {
+    String text = printer.apply(value);
+    if (dialect == Dialect.RELEASED && isNotFinite(text)) {
+      throw new JsonException("Codec.json cannot encode " + text + "; use a finite number");
+    }
+    checkLength(text, dialect);
+    checkScale(value, dialect);
+    return text;
+  }
+
+  Object parse(String text, Dialect dialect) throws JsonException {
+    checkLength(text, dialect);
+    boolean numeric = kind != Kind.TEXT && kind != Kind.BOOLEAN;
+    if (numeric && !JsonInput.isNumber(text) && !isNotFinite(text)) {
+      throw new JsonException(mismatch(text));
+    }
+    Object value;
+    try {
+      value = parser.apply(text);
+    } catch (RuntimeException invalid) {
+      throw new JsonException(mismatch(text), invalid);
+    }
+    if (kind == Kind.FLOATING
+        && Double.isInfinite(((Number) value).doubleValue())
+        && !isNotFinite(text)) {
+      throw new JsonException(JsonException.quote(text) + " is too large for " + description);
+    }
+    checkScale(value, dialect);
+    return value;
+  }
+
+  private String mismatch(String text) {
+    return "expected " + description + ", but found " + JsonException.quote(text);
+  }
+
+  private boolean isNotFinite(String text) {
+    return kind == Kind.FLOATING && NOT_FINITE.contains(text);
+  }
+
+  private void checkLength(String text, Dialect dialect) throws JsonException {
+    if (kind != Kind.TEXT && dialect != Dialect.STATE && text.length() > MAX_DIGITS) {
+      throw new JsonException(
+          "the number has %d characters; the limit is %d".formatted(text.length(), MAX_DIGITS));
+    }
+  }
+
+  private static void checkScale(Object value, Dialect dialect) throws JsonException {
+    if (dialect != Dialect.STATE
+        && value instanceof BigDecimal number
+        && Math.abs((long) number.scale()) >= MAX_DIGITS) {
+      throw new JsonException(
+          "the number has a scale of %d; it must be within %d of 0"
+              .formatted(number.scale(), MAX_DIGITS - 1));
+    }
+  }
+}

@@ -1,0 +1,155 @@
+package dengine.json;
+
+import com.google.gson.JsonPrimitive;
+import com.google.gson.TypeAdapter;
+import java.lang.invoke.MethodType;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.MonthDay;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/// The types that have a text form.
+final class Scalars {
+  private static final int MAX_INTEGER_CHARS = 64;
+  private static final Map<Class<?>, ScalarShape> SHAPES = new HashMap<>();
+
+  static {
+    add(String.class, "a string", ScalarShape.Kind.TEXT, "", text -> text);
+    add(Character.class, "one character", ScalarShape.Kind.TEXT, '\0', Scalars::character);
+    add(Boolean.class, "true or false", ScalarShape.Kind.BOOLEAN, false, Scalars::bool);
+    // Other languages write bytes from 0 to 255.
+    integer(Byte.class, Byte.MIN_VALUE, 255, value -> (byte) value);
+    integer(Short.class, Short.MIN_VALUE, Short.MAX_VALUE, value -> (short) value);
+    integer(Integer.class, Integer.MIN_VALUE, Integer.MAX_VALUE, value -> (int) value);
+    integer(Long.class, Long.MIN_VALUE, Long.MAX_VALUE, value -> value);
+    add(Float.class, "a float", ScalarShape.Kind.FLOATING, 0f, Float::valueOf);
+    add(Double.class, "a double", ScalarShape.Kind.FLOATING, 0d, Double::valueOf);
+    add(BigInteger.class, "an integer", ScalarShape.Kind.BIG, BigInteger.ZERO, BigInteger::new);
+    add(BigDecimal.class, "a number", ScalarShape.Kind.BIG, BigDecimal.ZERO, BigDecimal::new);
+    text(UUID.class, "123e4567-e89b-12d3-a456-426614174000", UUID::fromString);
+    text(Instant.class, "2030-01-31T10:15:00Z", Instant::parse);
+    text(Duration.class, "PT1M30S", Duration::parse);
+    text(Period.class, "P1M2D", Period::parse);
+    text(LocalDate.class, "2030-01-31", LocalDate::parse);
+    text(LocalTime.class, "10:15", LocalTime::parse);
+    text(LocalDateTime.class, "2030-01-31T10:15", LocalDateTime::parse);
+    text(OffsetTime.class, "10:15+01:00", OffsetTime::parse);
+    text(OffsetDateTime.class, "2030-01-31T10:15+01:00", OffsetDateTime::parse);
+    text(ZonedDateTime.class, "2030-01-31T10:15+01:00[Europe/Paris]", ZonedDateTime::parse);
+    text(MonthDay.class, "--01-31", MonthDay::parse);
+    text(ZoneId.class, "Europe/Paris", ZoneId::of);
+    text(ZoneOffset.class, "+01:00", ZoneOffset::of);
+    // The parse methods of these two reject some of what toString returns.
+    text(Year.class, "2030", text -> Year.of(Integer.parseInt(text)));
+    text(YearMonth.class, "2030-01", Scalars::yearMonth);
+    add(Void.class, "null", ScalarShape.Kind.BOOLEAN, null, Scalars::nothing);
+  }
+
+  private Scalars() {}
+
+  static @Nullable ScalarShape of(Class<?> type) {
+    ScalarShape shape = SHAPES.get(MethodType.methodType(type).wrap().returnType());
+    return shape != null && type.isPrimitive() && type != void.class ? shape.asPrimitive() : shape;
+  }
+
+  /// Gson supplies the names, because release 0.3.0 honored its annotations, and wrote the keys of
+  /// maps with `toString`.
+  static ScalarShape ofEnum(Class<?> type, TypeAdapter<Object> gson) {
+    Map<Object, String> names = new LinkedHashMap<>();
+    Map<String, Object> constants = new HashMap<>();
+    for (Object constant : type.getEnumConstants()) {
+      String name = gson.toJsonTree(constant).getAsString();
+      names.put(constant, name);
+      constants.put(name, constant);
+    }
+    return new ScalarShape(
+        "one of " + names.values(),
+        ScalarShape.Kind.TEXT,
+        false,
+        null,
+        text -> {
+          Object constant = constants.get(text);
+          return constant != null
+              ? constant
+              : Objects.requireNonNull(gson.fromJsonTree(new JsonPrimitive(text)));
+        },
+        constant -> Objects.requireNonNull(names.get(constant)));
+  }
+
+  private static void add(
+      Class<?> type,
+      String description,
+      ScalarShape.Kind kind,
+      @Nullable Object zero,
+      Function<String, Object> parser) {
+    SHAPES.put(
+        type,
+        new ScalarShape(
+            description, kind, false, zero, parser, value -> String.valueOf(type.cast(value))));
+  }
+
+  private static void text(Class<?> type, String example, Function<String, Object> parser) {
+    String description = "a value such as \"" + example + '"';
+    add(type, description, ScalarShape.Kind.TEXT, null, parser);
+  }
+
+  private static void integer(Class<?> type, long min, long max, LongFunction<Object> box) {
+    add(
+        type,
+        "an integer from " + min + " to " + max,
+        ScalarShape.Kind.INTEGER,
+        box.apply(0),
+        text -> {
+          require(text.length() <= MAX_INTEGER_CHARS);
+          long value = new BigDecimal(text).longValueExact();
+          require(value >= min && value <= max);
+          return box.apply(value);
+        });
+  }
+
+  private static Object character(String text) {
+    require(text.length() == 1);
+    return text.charAt(0);
+  }
+
+  private static Object bool(String text) {
+    require(text.equals("true") || text.equals("false"));
+    return text.equals("true");
+  }
+
+  private static Object yearMonth(String text) {
+    int dash = text.lastIndexOf('-');
+    return YearMonth.of(
+        Integer.parseInt(text.substring(0, dash)), Integer.parseInt(text.substring(dash + 1)));
+  }
+
+  private static Object nothing(String text) {
+    throw new IllegalArgumentException("Void has no value " + JsonException.quote(text));
+  }
+
+  private static void require(boolean valid) {
+    if (!valid) {
+      throw new IllegalArgumentException("out of range");
+    }
+  }
+}

@@ -1,0 +1,249 @@
+package dengine.json;
+
+import com.google.gson.Gson;
+import com.google.gson.annotations.JsonAdapter;
+import com.google.gson.annotations.SerializedName;
+import com.google.gson.reflect.TypeToken;
+import java.lang.reflect.Field;
+import java.lang.reflect.GenericArrayType;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.lang.reflect.TypeVariable;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Builds the shapes of a type and of all types in it, so that an unsupported one fails at startup.
+/// Used by one thread.
+final class Shapes {
+  /// Stops at a generic type that contains an ever larger version of itself.
+  private static final int MAX_GENERIC_DEPTH = 32;
+
+  private final Dialect dialect;
+  private final Gson gson = Members.gson().create();
+  private final Map<TypeToken<?>, Shape> known = new HashMap<>();
+
+  Shapes(Dialect dialect) {
+    this.dialect = dialect;
+  }
+
+  Shape of(Type type) {
+    if (type instanceof TypeVariable || depth(type) > MAX_GENERIC_DEPTH) {
+      throw unsupported(type);
+    }
+    Shape shape = known.get(TypeToken.get(type));
+    if (shape == null) {
+      shape = create(type, Types.raw(type));
+      known.put(TypeToken.get(type), shape);
+    }
+    return shape;
+  }
+
+  Shape variants(Collection<Class<?>> types) {
+    VariantShape shape = new VariantShape();
+    types.forEach(type -> shape.add(type, of(type)));
+    return shape;
+  }
+
+  ObjectShape root(Object initial) {
+    Class<?> type = initial.getClass();
+    if (!type.isRecord() && !isPlainClass(type)) {
+      throw new IllegalArgumentException(
+          "the state must be a record, or a top-level or static class with fields, not "
+              + type.getName());
+    }
+    try {
+      return object(type, type).asRoot(initial);
+    } catch (JsonException failure) {
+      throw new IllegalArgumentException(failure.getMessage(), failure);
+    }
+  }
+
+  private Shape create(Type type, Class<?> raw) {
+    Shape simple = simple(raw);
+    if (simple != null) {
+      return simple;
+    }
+    if (raw.isArray()) {
+      Type component =
+          type instanceof GenericArrayType array
+              ? array.getGenericComponentType()
+              : raw.getComponentType();
+      ArrayShape array = new ArrayShape(raw.getComponentType(), of(component));
+      return raw == byte[].class ? new BytesShape(array) : array;
+    }
+    if (raw == Optional.class) {
+      Shape content = of(Types.arguments(type, raw).get(0));
+      if (content instanceof OptionalShape) {
+        throw unsupported(type); // both kinds of empty would be null
+      }
+      return OptionalShape.of(content);
+    }
+    if (Types.isSealedInterface(raw)) {
+      return sealed(type, raw);
+    }
+    if (Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)) {
+      return container(type, raw);
+    }
+    if (raw.isRecord()) {
+      return object(type, raw);
+    }
+    if (dialect == Dialect.STATE && isPlainClass(raw)) {
+      requireInitializers(raw);
+      return object(type, raw);
+    }
+    throw unsupported(type);
+  }
+
+  private @Nullable Shape simple(Class<?> raw) {
+    if (raw == OptionalInt.class) {
+      return OptionalShape.ofInt(of(Integer.class));
+    }
+    if (raw == OptionalLong.class) {
+      return OptionalShape.ofLong(of(Long.class));
+    }
+    if (raw == OptionalDouble.class) {
+      return OptionalShape.ofDouble(of(Double.class));
+    }
+    return raw.isEnum()
+        ? Scalars.ofEnum(raw, reflect(raw, () -> Members.builtIn(gson, raw)))
+        : Scalars.of(raw);
+  }
+
+  private Shape sealed(Type type, Class<?> raw) {
+    VariantShape shape = new VariantShape();
+    known.put(TypeToken.get(type), shape);
+    for (Class<?> variant : raw.getPermittedSubclasses()) {
+      shape.add(variant, of(Types.variant(type, variant)));
+    }
+    return shape;
+  }
+
+  private Shape container(Type type, Class<?> raw) {
+    boolean isMap = Map.class.isAssignableFrom(raw);
+    List<Type> arguments = Types.arguments(type, isMap ? Map.class : Collection.class);
+    if (!arguments.stream().allMatch(Types::isConcrete) || arguments.contains(type)) {
+      throw unsupported(type);
+    }
+    if (isMap && Types.raw(arguments.get(0)).isArray()) {
+      throw new IllegalArgumentException(
+          "an array cannot be the key of a map, because it has no equals; use a string or a list");
+    }
+    Shape keys = of(arguments.get(0));
+    Shape values = isMap ? of(arguments.get(1)) : null;
+    Supplier<Object> factory;
+    Object sample;
+    try {
+      factory = Containers.factory(gson, type);
+      sample = factory.get();
+    } catch (RuntimeException failure) {
+      throw new IllegalArgumentException(
+          "the JSON codec cannot create a %s; declare a List, Set, Deque or Map"
+              .formatted(type.getTypeName()),
+          failure);
+    }
+    return new ContainerShape(raw, dialect, keys, values, sample, factory);
+  }
+
+  private ObjectShape object(Type type, Class<?> raw) {
+    List<Field> fields = fields(raw).filter(field -> !isTransient(field)).toList();
+    if (raw.isAnnotationPresent(JsonAdapter.class)
+        || fields.stream().anyMatch(field -> field.isAnnotationPresent(JsonAdapter.class))) {
+      throw new IllegalArgumentException(
+          raw.getName() + " uses @JsonAdapter, which the JSON codec does not support");
+    }
+    List<String> names = fields.stream().map(Shapes::name).toList();
+    List<ObjectShape.Member> members = new ArrayList<>();
+    ObjectShape shape =
+        new ObjectShape(raw, reflect(raw, () -> new Members(gson, type, names)), members);
+    known.put(TypeToken.get(type), shape);
+    for (Field field : fields) {
+      String location = raw.getSimpleName() + "." + field.getName();
+      try {
+        Map<Type, Type> bindings = Types.bindings(type, field.getDeclaringClass());
+        Shape content = of(Types.resolve(field.getGenericType(), bindings));
+        members.add(new ObjectShape.Member(name(field), Digest.of(name(field)), location, content));
+      } catch (IllegalArgumentException unsupported) {
+        throw new IllegalArgumentException(location + ": " + unsupported.getMessage(), unsupported);
+      }
+    }
+    return shape;
+  }
+
+  private static <T> T reflect(Class<?> type, Supplier<T> access) {
+    try {
+      return access.get();
+    } catch (RuntimeException failure) {
+      throw new IllegalArgumentException(
+          "cannot access the fields of %s; on the module path, open %s to com.google.gson (%s)"
+              .formatted(type.getName(), type.getPackageName(), failure.getMessage()),
+          failure);
+    }
+  }
+
+  private static Stream<Field> fields(@Nullable Class<?> type) {
+    return type == null
+        ? Stream.empty()
+        : Stream.concat(
+            fields(type.getSuperclass()),
+            Stream.of(type.getDeclaredFields())
+                .filter(field -> !Modifier.isStatic(field.getModifiers()) && !field.isSynthetic()));
+  }
+
+  private static boolean isTransient(Field field) {
+    return Modifier.isTransient(field.getModifiers());
+  }
+
+  private static String name(Field field) {
+    SerializedName renamed = field.getAnnotation(SerializedName.class);
+    return renamed == null ? field.getName() : renamed.value();
+  }
+
+  /// Classes of the JDK hide their state, and an inner class has a hidden reference to its owner.
+  private static boolean isPlainClass(Class<?> type) {
+    for (Class<?> one = type; one != null && one != Object.class; one = one.getSuperclass()) {
+      if (one.getName().startsWith("java.") || one.getName().startsWith("javax.")) {
+        return false;
+      }
+    }
+    return type != Object.class
+        && !Modifier.isAbstract(type.getModifiers())
+        && (type.getEnclosingClass() == null || Modifier.isStatic(type.getModifiers()));
+  }
+
+  /// Without such a constructor, Gson creates an object without running its initializers.
+  private static void requireInitializers(Class<?> type) {
+    if (fields(type).anyMatch(Shapes::isTransient)
+        && Stream.of(type.getDeclaredConstructors())
+            .noneMatch(constructor -> constructor.getParameterCount() == 0)) {
+      throw new IllegalArgumentException(
+          type.getName() + " has transient fields, so it needs a constructor without parameters");
+    }
+  }
+
+  private static int depth(Type type) {
+    if (type instanceof ParameterizedType generic) {
+      return 1 + Stream.of(generic.getActualTypeArguments()).mapToInt(Shapes::depth).max().orElse(0);
+    }
+    return type instanceof GenericArrayType array ? 1 + depth(array.getGenericComponentType()) : 0;
+  }
+
+  private IllegalArgumentException unsupported(Type type) {
+    return new IllegalArgumentException(
+        "the JSON codec does not support the type "
+            + type.getTypeName()
+            + "; use primitives, strings, enums, UUID, BigDecimal, BigInteger, java.time values,"
+            + (dialect == Dialect.STATE ? " your own top-level or static classes," : "")
+            + " records, sealed interfaces, and optionals, arrays, collections or maps of these");
+  }
+}
