@@ -20,7 +20,8 @@ final class ServiceMeters {
         "dengine.service.timers.fired",
         "timers that have fired on this node, including in a replay of the log",
         ServiceActivity::timersFired);
-    state.gauge("dengine.service.feed.last", "the number of the newest event", ServiceSummary::lastEvent);
+    state.gauge(
+        "dengine.service.feed.last", "the number of the newest event", ServiceSummary::lastEvent);
     state.gauge(
         "dengine.service.feed.size",
         Meters.BYTES,

@@ -147,7 +147,8 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
     return switch (outcome) {
       case Outcome.Value value -> (R) value.value();
       case Outcome.Rejected(String message) -> throw new CommandRejectedException(message);
-      case Outcome.Failed failed -> throw new ServiceFailedException(failed.message(), failed.cause());
+      case Outcome.Failed failed ->
+          throw new ServiceFailedException(failed.message(), failed.cause());
       default -> throw new IllegalStateException("only for remote callers: " + outcome);
     };
   }

@@ -61,7 +61,8 @@ record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry> {
       return switch (kind) {
         case LOCAL_CALL -> new ServiceEntry.Call(first, null, commands.decode(rest(in)));
         case REMOTE_CALL -> {
-          var ticket = new CallerTable.Ticket(in.getLong(), in.getLong(), in.getLong(), in.getLong());
+          var ticket =
+              new CallerTable.Ticket(in.getLong(), in.getLong(), in.getLong(), in.getLong());
           yield new ServiceEntry.Call(first, ticket, commands.decode(rest(in)));
         }
         case STAMP -> new ServiceEntry.Stamp(first);

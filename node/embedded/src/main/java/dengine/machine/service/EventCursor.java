@@ -1,14 +1,14 @@
 package dengine.machine.service;
 
-import dengine.engine.ReplicaStatus;
-import java.util.concurrent.atomic.AtomicLong;
 import dengine.api.service.Subscription;
 import dengine.engine.Node;
+import dengine.engine.ReplicaStatus;
 import dengine.machine.typed.TypedAdapter;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 
 /// Delivers a service's events from a position in the feed, one at a time, on the node's callback
@@ -48,7 +48,10 @@ public final class EventCursor implements Subscription {
   private volatile boolean closed;
 
   EventCursor(
-      Node node, TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine, long after, Receiver receiver) {
+      Node node,
+      TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine,
+      long after,
+      Receiver receiver) {
     this.node = node;
     this.feed = from -> machine.read(service -> service.eventsAfter(from, PAGE_EVENTS));
     this.receiver = receiver;

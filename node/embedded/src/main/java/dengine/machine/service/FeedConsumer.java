@@ -1,7 +1,7 @@
 package dengine.machine.service;
 
-import java.io.IOException;
 import dengine.engine.Node;
+import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /// Runs a named consumer on the leader. Its position is recorded in the log after it has processed

@@ -7,7 +7,8 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
-/// What one node's service is doing. It outlives the [ServiceMachine], which each snapshot replaces.
+/// What one node's service is doing. It outlives the [ServiceMachine], which each snapshot
+// replaces.
 /// Thread-safe.
 public final class ServiceActivity {
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);

@@ -235,7 +235,8 @@ public final class ServiceMachine<S, E>
           : outcome;
     } catch (IllegalArgumentException unsendable) {
       activity.log.report("result-not-sent", () -> describe(request), unsendable);
-      String message = request.getClass().getSimpleName() + " has run, but " + unsendable.getMessage();
+      String message =
+          request.getClass().getSimpleName() + " has run, but " + unsendable.getMessage();
       return new Outcome.Failed(shortened(message), unsendable);
     }
   }
@@ -344,7 +345,8 @@ public final class ServiceMachine<S, E>
     DataInputStream in = new DataInputStream(stream);
     byte format = in.readByte();
     if (format != FORMAT) {
-      throw new IOException("the snapshot was not written by a Service, or has the newer format " + format);
+      throw new IOException(
+          "the snapshot was not written by a Service, or has the newer format " + format);
     }
     clusterTime = in.readLong();
     history = in.readLong();

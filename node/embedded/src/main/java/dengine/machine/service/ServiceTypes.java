@@ -1,11 +1,11 @@
 package dengine.machine.service;
 
-import dengine.machine.Codec;
 import dengine.api.InvalidRequestException;
 import dengine.api.service.Command;
 import dengine.api.service.Query;
 import dengine.json.Json;
 import dengine.json.JsonState;
+import dengine.machine.Codec;
 import dengine.machine.Service;
 import dengine.machine.session.MachineName;
 import java.io.IOException;
@@ -150,7 +150,8 @@ public final class ServiceTypes<S, E> {
     }
     if (json.length > MAX_JSON_BYTES) {
       throw new IllegalArgumentException(
-          "the %s has %d bytes as JSON, permitted: %d".formatted(kind, json.length, MAX_JSON_BYTES));
+          "the %s has %d bytes as JSON, permitted: %d"
+              .formatted(kind, json.length, MAX_JSON_BYTES));
     }
     return json;
   }

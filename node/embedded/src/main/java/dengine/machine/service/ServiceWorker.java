@@ -1,9 +1,5 @@
 package dengine.machine.service;
 
-import java.util.Queue;
-import java.util.regex.Pattern;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ConcurrentSkipListMap;
 import dengine.api.ClosedException;
 import dengine.api.InvalidRequestException;
 import dengine.engine.Node;
@@ -11,8 +7,13 @@ import dengine.engine.spi.Execution;
 import dengine.machine.typed.TypedAdapter;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /// Does what a service needs outside of the log, on one thread per node: it wakes subscribers and
 /// consumers, records the consumers' positions, and on the leader brings timers for a time of day

@@ -17,7 +17,8 @@ final class StoredOutcome {
     return switch (outcome) {
       case Outcome.Encoded(byte[] json) -> bytes(ENCODED, json);
       case Outcome.Rejected(String why) -> bytes(REJECTED, why.getBytes(StandardCharsets.UTF_8));
-      case Outcome.Failed failed -> bytes(FAILED, failed.message().getBytes(StandardCharsets.UTF_8));
+      case Outcome.Failed failed ->
+          bytes(FAILED, failed.message().getBytes(StandardCharsets.UTF_8));
       default -> throw new IllegalArgumentException("never stored: " + outcome);
     };
   }

@@ -29,8 +29,11 @@ public final class CallerTable {
   /// Identifies a command of a remote caller. The fields are those of an [Envelope].
   public record Ticket(long caller, long number, long oldestPending, long since) {
     public Ticket {
-      if (oldestPending < 1 || number < oldestPending || number - oldestPending >= MAX_PENDING
-          || number == Long.MAX_VALUE || since < 0) {
+      if (oldestPending < 1
+          || number < oldestPending
+          || number - oldestPending >= MAX_PENDING
+          || number == Long.MAX_VALUE
+          || since < 0) {
         throw new IllegalArgumentException(
             ("number = %d, oldest pending = %d, since = %d; permitted: 1 <= oldest pending <= number"
                     + " < oldest pending + %d, and since >= 0")

@@ -29,7 +29,8 @@ public final class FailureLog {
     if (suppressed >= 0) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "event=%s machine=%s %s suppressed=%d".formatted(event, machine, fields.get(), suppressed),
+          "event=%s machine=%s %s suppressed=%d"
+              .formatted(event, machine, fields.get(), suppressed),
           failure);
     }
   }

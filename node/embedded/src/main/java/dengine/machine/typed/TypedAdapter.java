@@ -1,10 +1,10 @@
 package dengine.machine.typed;
 
-import dengine.api.service.CommandRejectedException;
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.EngineStoppedException;
 import dengine.api.InvalidRequestException;
+import dengine.api.service.CommandRejectedException;
 import dengine.engine.spi.StateMachine;
 import dengine.machine.Codec;
 import dengine.machine.CommandFailedException;

@@ -1,6 +1,5 @@
 package dengine.api.service;
 
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /// A request that changes a service's state. Implement it with a record:

@@ -1,6 +1,5 @@
 package dengine.api.service;
 
-
 /// An event that a service has published.
 ///
 /// @param number its position in the service's feed, which counts from 1 without gaps and is the
