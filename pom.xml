@@ -22,6 +22,7 @@
     <!-- What applications compile against. -->
     <module>sdk/api</module>
     <module>sdk/proto</module>
+    <module>sdk/json</module>
     <module>sdk/tls</module>
     <module>sdk/client</module>
     <module>sdk/bom</module>
@@ -205,6 +206,11 @@
       <dependency>
         <groupId>io.dengine</groupId>
         <artifactId>dengine-proto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.dengine</groupId>
+        <artifactId>dengine-json</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

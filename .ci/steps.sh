@@ -52,7 +52,7 @@ java17() {
   home=$(find_java 17) || { apt_install openjdk-17-jdk-headless && home=$(find_java 17); } || skip "no JDK 17"
   rm -rf ./*/*/target/surefire-reports-older-java
   maven_tests -Pfull -Djava17.home="$home"
-  check_tested_on 17 older-java sdk/{api,tls,client} node/spring
+  check_tested_on 17 older-java sdk/{api,json,tls,client} node/spring
 }
 
 # The quick tests of the Java 21 modules, on Java 21.

@@ -29,6 +29,10 @@
     </dependency>
     <dependency>
       <groupId>io.dengine</groupId>
+      <artifactId>dengine-json</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
       <artifactId>dengine-raft</artifactId>
     </dependency>
     <dependency>

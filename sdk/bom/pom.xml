@@ -81,6 +81,11 @@
       </dependency>
       <dependency>
         <groupId>io.dengine</groupId>
+        <artifactId>dengine-json</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.dengine</groupId>
         <artifactId>dengine-tls</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -32,6 +32,10 @@
     </dependency>
     <dependency>
       <groupId>io.dengine</groupId>
+      <artifactId>dengine-json</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
       <artifactId>dengine-tls</artifactId>
     </dependency>
     <dependency>

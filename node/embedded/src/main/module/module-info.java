@@ -12,6 +12,7 @@ module dengine.embedded {
   requires transitive dengine.storage;
   requires transitive dengine.tls;
   requires dengine.grpc;
+  requires dengine.json;
   requires com.google.common.util.concurrent.internal;
   requires com.google.gson;
   requires io.netty.buffer;

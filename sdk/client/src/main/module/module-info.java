@@ -7,8 +7,10 @@ module dengine.client {
   requires static io.opentelemetry.context;
   requires transitive dengine.api;
   requires transitive dengine.tls;
+  requires dengine.json;
   requires dengine.proto;
   requires com.google.common.util.concurrent.internal;
+  requires com.google.gson;
   requires com.google.protobuf;
   requires io.grpc;
   requires io.grpc.netty;

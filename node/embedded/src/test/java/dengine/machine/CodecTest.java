@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalTime;
 import java.util.Collections;
 import java.util.Date;
 import java.util.List;
@@ -146,17 +147,46 @@ final class CodecTest {
 
   record ByList(Map<List<String>, String> notes) {}
 
-  record Maybe(Optional<String> note) {}
+  record Maybe(Optional<String> note, LocalTime time) {}
+
+  record Extended(ByRecord byRecord, ByVariant byVariant, ByList byList, Maybe maybe) {}
+
+  @Test
+  void optionalsTimesAndCompositeKeysSurviveTheRoundTrip() throws IOException {
+    Extended value =
+        new Extended(
+            new ByRecord(Map.of(new Buy("tea", 1, Size.SMALL), "a")),
+            new ByVariant(List.of(Map.of(new Nothing(), "b"))),
+            new ByList(Map.of(List.of("x", "y"), "c")),
+            new Maybe(Optional.of("d"), LocalTime.NOON));
+    Codec<Extended> codec = Codec.json(Extended.class);
+
+    assertThat(codec.decode(codec.encode(value))).isEqualTo(value);
+  }
+
+  record Blob(byte[] content) {}
+
+  @Test
+  void bytesAreWrittenAsOlderNodesReadThem() throws IOException {
+    assertThat(Codec.json(Blob.class).encode(new Blob(new byte[] {1, -2})))
+        .asString(StandardCharsets.UTF_8)
+        .isEqualTo("{\"Blob\":{\"content\":[1,-2]}}");
+  }
+
+  @Test
+  void aNullKeyIsRejectedRatherThanTurnedIntoText() {
+    Order order = new Several(new Nothing(), List.of(), Collections.singletonMap(null, 1));
+
+    assertThatThrownBy(() -> JSON.encode(order))
+        .isInstanceOf(IOException.class)
+        .hasMessageStartingWith("Several.notes: the map has a null key");
+  }
 
   @Test
   void unsupportedTypesAreRejectedAtOnceAndByName() {
     Map.of(
             Dated.class, "Dated.when: .* java.util.Date;.*",
             Untyped.class, "Untyped.anything: .* java.lang.Object;.*",
-            Maybe.class, "Maybe.note: .* java.util.Optional.*",
-            ByRecord.class, "ByRecord.notes: .*Buy as the key of a map;.*",
-            ByVariant.class, "ByVariant.notes: .*Order as the key of a map;.*",
-            ByList.class, "ByList.notes: .*List.* as the key of a map;.*",
             String.class, ".* not java.lang.String")
         .forEach(
             (type, message) ->

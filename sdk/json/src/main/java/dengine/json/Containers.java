@@ -12,6 +12,8 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -50,7 +52,9 @@ final class Containers {
           ArrayDeque::new,
           LinkedHashMap::new,
           TreeMap::new,
-          ConcurrentHashMap::new);
+          ConcurrentHashMap::new,
+ HashMap::new,
+ HashSet::new);
 
   private Containers() {}
 

@@ -17,17 +17,18 @@ enum Module {
   // A store of choice: never RAFT either.
   ROCKSDB(ENGINE, API, KV),
   PROTO,
+  JSON,
   TLS,
   GRPC(ENGINE, RAFT, API, KV, PROTO, TLS),
   // The package server.config, which ships in the artifact of EMBEDDED.
   CONFIG(ENGINE, RAFT, API, KV, TLS),
   // What applications implement for a Replica, in the artifact of EMBEDDED too. Never KV.
-  MACHINE(ENGINE, RAFT, API),
+  MACHINE(ENGINE, RAFT, API, JSON),
   // Ports, probes, the console and backups, in the artifact of EMBEDDED too.
   OPERATIONS(CONFIG, GRPC, ENGINE, RAFT, API, KV, PROTO, STORAGE, TLS),
-  EMBEDDED(OPERATIONS, MACHINE, CONFIG, ENGINE, RAFT, API, KV, STORAGE, GRPC, TLS),
+  EMBEDDED(OPERATIONS, MACHINE, CONFIG, ENGINE, RAFT, API, KV, STORAGE, GRPC, JSON, TLS),
   ETCD(EMBEDDED, GRPC, ENGINE, RAFT, API, KV, PROTO),
-  CLIENT(API, PROTO, TLS),
+  CLIENT(API, PROTO, JSON, TLS),
   // ENGINE for the errors of a data directory.
   SPRING(CONFIG, MACHINE, EMBEDDED, CLIENT, ENGINE, API, TLS),
   SERVER(OPERATIONS, TLS, ETCD, EMBEDDED, ROCKSDB, GRPC, ENGINE, RAFT, API, KV, PROTO, STORAGE),
