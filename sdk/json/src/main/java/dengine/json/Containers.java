@@ -53,8 +53,8 @@ final class Containers {
           LinkedHashMap::new,
           TreeMap::new,
           ConcurrentHashMap::new,
- HashMap::new,
- HashSet::new);
+          HashMap::new,
+          HashSet::new);
 
   private Containers() {}
 

@@ -1,6 +1,5 @@
 package dengine.json;
 
-
 /// The uses of the format, which differ in what they permit.
 enum Dialect {
   /// `Codec.json`, whose bytes release 0.3.0 must be able to read. That release wrote values of

@@ -3,6 +3,7 @@ package dengine.json;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 final class ObjectShape implements Shape {
   /// @param location the class and the field, for error messages
   record Member(String name, long nameHash, String location, Shape shape) {}
+
+  private static final int LAST_PASS = 2;
 
   private final Class<?> type;
   private final boolean isRecord;
@@ -66,8 +69,7 @@ final class ObjectShape implements Shape {
     return access.create(values, in.members);
   }
 
-  /// Reads a whole state. Sorted collections are filled last, because their comparators may use
-  /// the other fields.
+  /// Reads a whole state. The collections are filled after the other fields are set.
   Object readInto(Object initial, JsonInput in) throws IOException {
     @Nullable Object[] values = readFields(in);
     @Nullable Object[] initialValues = access.get(initial, new Members.Sink());
@@ -80,11 +82,11 @@ final class ObjectShape implements Shape {
     if (!isRecord) {
       access.set(initial, values, in.members);
     }
-    for (boolean sorted : new boolean[] {false, true}) {
+    for (int pass = 0; pass <= LAST_PASS; pass++) {
       for (int i = 0; i < values.length; i++) {
         if (contents[i] instanceof ContainerShape.Contents items) {
           Object target = Objects.requireNonNull(values[i], members.get(i).location());
-          if ((Containers.comparator(target) != null) == sorted) {
+          if (pass(target) == pass) {
             refill(members.get(i), items, target);
           }
         }
@@ -103,6 +105,15 @@ final class ObjectShape implements Shape {
     }
     digest.visit.ascend();
     return Digest.mix('{', sum);
+  }
+
+  /// A comparator may look up other fields, as for a queue of IDs that is sorted by what a map says
+  /// about them. So containers with comparators are filled last, and among them maps first.
+  private static int pass(Object container) {
+    if (Containers.comparator(container) == null) {
+      return 0;
+    }
+    return container instanceof Map ? 1 : LAST_PASS;
   }
 
   private static void refill(Member member, ContainerShape.Contents items, Object target)

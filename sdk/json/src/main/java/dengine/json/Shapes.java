@@ -233,7 +233,8 @@ final class Shapes {
 
   private static int depth(Type type) {
     if (type instanceof ParameterizedType generic) {
-      return 1 + Stream.of(generic.getActualTypeArguments()).mapToInt(Shapes::depth).max().orElse(0);
+      return 1
+          + Stream.of(generic.getActualTypeArguments()).mapToInt(Shapes::depth).max().orElse(0);
     }
     return type instanceof GenericArrayType array ? 1 + depth(array.getGenericComponentType()) : 0;
   }

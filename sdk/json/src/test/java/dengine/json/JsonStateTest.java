@@ -1,0 +1,231 @@
+package dengine.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.DayOfWeek;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+final class JsonStateTest {
+  static class Account {
+    double balance;
+    @Nullable Account next;
+    Map<String, Long> limits = new HashMap<>();
+    Queue<Long> pending = new ArrayDeque<>();
+    TreeSet<String> tags = new TreeSet<>();
+    EnumMap<DayOfWeek, Long> days = new EnumMap<>(DayOfWeek.class);
+  }
+
+  static final class Premium extends Account {}
+
+  static final class Bank {
+    final Queue<String> poorest = new PriorityQueue<>(Comparator.comparing(this::balance));
+    final Map<String, Account> accounts = new TreeMap<>(Comparator.reverseOrder());
+    final List<String> log = new ArrayList<>(List.of("opened"));
+    List<String> frozen = List.of();
+    long nextId = 1;
+    @Nullable Account main;
+    transient int cache = 7;
+
+    double balance(String name) {
+      return Objects.requireNonNull(accounts.get(name)).balance;
+    }
+
+    Account open(String name, double balance) {
+      Account account = new Account();
+      account.balance = balance;
+      accounts.put(name, account);
+      poorest.add(name);
+      return account;
+    }
+  }
+
+  private final JsonState<Bank> json = new JsonState<>(Bank::new);
+  private final Bank bank = new Bank();
+
+  private static <S> S roundTrip(JsonState<S> json, S state) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    json.write(state, out);
+    S restored = json.read(new ByteArrayInputStream(out.toByteArray()));
+    assertThat(json.digest(restored, 1_000_000))
+        .isPresent()
+        .isEqualTo(json.digest(state, 1_000_000));
+    return restored;
+  }
+
+  private Bank read(String text) throws IOException {
+    return json.read(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  private void assertRejected(String location, String problem) {
+    assertThatThrownBy(() -> json.write(bank, OutputStream.nullOutputStream()))
+        .isInstanceOf(IOException.class)
+        .hasMessageContainingAll(location, problem);
+    assertThatThrownBy(() -> json.digest(bank, 100_000))
+        .isInstanceOf(IOException.class)
+        .hasMessageContainingAll(location, problem);
+  }
+
+  @Test
+  void aRestoredStateBehavesLikeTheOriginal() throws IOException {
+    bank.open("b", Double.NaN).days.put(DayOfWeek.MONDAY, 1L);
+    bank.open("c", Double.NEGATIVE_INFINITY).tags.add("\ud800");
+    bank.log.add("second");
+    bank.frozen = List.of("b");
+    bank.nextId = 0;
+    bank.cache = 8;
+
+    Bank restored = roundTrip(json, bank);
+    restored.open("a", 5);
+
+    assertThat(restored.accounts.keySet()).containsExactly("c", "b", "a");
+    assertThat(Stream.generate(restored.poorest::poll).limit(3)).containsExactly("c", "a", "b");
+    assertThat(restored.log).containsExactly("opened", "second");
+    assertThat(restored.frozen).containsExactly("b");
+    assertThat(restored.nextId).isZero();
+    assertThat(restored.cache).isEqualTo(7);
+  }
+
+  @Test
+  void aStateLargerThanTheBuffersSurvives() throws IOException {
+    Random random = new Random(1);
+    for (int i = 0; i < 2000; i++) {
+      bank.open("é😀" + i, random.nextInt(10)).pending.add(random.nextLong());
+    }
+
+    assertThat(List.copyOf(roundTrip(json, bank).poorest)).isEqualTo(List.copyOf(bank.poorest));
+  }
+
+  @Test
+  void aMissingFieldKeepsItsInitialValue() throws IOException {
+    Bank restored = read("{\"added\":0}");
+
+    assertThat(restored.nextId).isEqualTo(1);
+    assertThat(restored.log).containsExactly("opened");
+    assertThatThrownBy(() -> read("{\"added\":1}")).hasMessageContaining("unknown field");
+    assertThatThrownBy(() -> read("{\"log\":[")).isInstanceOf(IOException.class);
+  }
+
+  record Scores(Map<String, Long> byName, long round) {}
+
+  @Test
+  void aRecordKeepsTheCollectionsOfTheFactory() throws IOException {
+    Supplier<Scores> factory = () -> new Scores(new TreeMap<>(String.CASE_INSENSITIVE_ORDER), 0);
+    Scores scores = new Scores(factory.get().byName(), 3);
+    scores.byName().put("Ann", 1L);
+
+    Scores restored = roundTrip(new JsonState<>(factory), scores);
+
+    assertThat(restored.byName().get("ANN")).isEqualTo(1);
+    assertThat(restored.round()).isEqualTo(3);
+  }
+
+  @Test
+  void theLimitCountsOnlyValuesThatAffectTheDigest() throws IOException {
+    bank.open("a", 0); // three fields of one element each, and nextId
+
+    assertThat(json.digest(bank, 7)).isPresent();
+    assertThat(json.digest(bank, 6)).isEmpty();
+  }
+
+  @Test
+  void aNestedSortedMapMustBeDeclaredAsOne() {
+    bank.open("a", 0).limits = new TreeMap<>();
+
+    assertRejected("Bank.accounts > Account.limits: ", "declare it with its own class");
+  }
+
+  @Test
+  void aNestedPriorityQueueMustBeDeclaredAsOne() {
+    bank.open("a", 0).pending = new PriorityQueue<>();
+
+    assertRejected("Account.pending: ", "PriorityQueue would be restored as");
+  }
+
+  @Test
+  void aNestedComparatorIsRejected() {
+    bank.open("a", 0).tags = new TreeSet<>(Comparator.reverseOrder());
+
+    assertRejected("Account.tags: ", "comparator");
+  }
+
+  @Test
+  void aSubclassIsRejected() {
+    bank.main = new Premium();
+    assertRejected("Bank.main: ", "Premium would be restored as");
+
+    bank.main = new Account() {};
+    assertRejected("Bank.main: ", "would be restored as");
+  }
+
+  @Test
+  void aSharedMutableObjectIsRejected() {
+    bank.main = bank.open("a", 0);
+    assertRejected("Bank.main: ", "referenced twice");
+
+    bank.main = null;
+    bank.frozen = bank.log;
+    assertRejected("Bank.frozen: ", "referenced twice");
+  }
+
+  @Test
+  void aViewIsRejected() {
+    bank.frozen = bank.log.subList(0, 1);
+
+    assertRejected("Bank.frozen: ", "is a view");
+  }
+
+  @Test
+  void aCycleIsRejected() {
+    Account first = bank.open("a", 0);
+    first.next = first;
+    assertRejected("Account.next: ", "cycle");
+
+    first.next = new Account();
+    first.next.next = first;
+    assertRejected("Account.next: ", "cycle");
+  }
+
+  @Test
+  void aLongChainIsRejectedBeforeTheStackOverflows() {
+    for (int i = 0; i < 5000; i++) {
+      Account head = new Account();
+      head.next = bank.main;
+      bank.main = head;
+    }
+
+    assertRejected("Account.next", "more than 1000 levels");
+  }
+
+  static final class Lottery {
+    final Random random = new Random(1);
+  }
+
+  @Test
+  void anUnsupportedFieldIsRejectedAtOnce() {
+    assertThatThrownBy(() -> new JsonState<>(Lottery::new))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageMatching("Lottery.random: .* java.util.Random;.*");
+  }
+}
