@@ -620,7 +620,7 @@
               dengine.api.expiry, dengine.api.scope, dengine.cli.*, dengine.client.*, dengine.engine.apply, dengine.engine.event,
               dengine.engine.file, dengine.engine.latency, dengine.engine.log, dengine.engine.loop, dengine.engine.memory,
               dengine.engine.quota, dengine.engine.recovery, dengine.engine.replica, dengine.engine.snapshot, dengine.etcd.*,
-              dengine.grpc.*, dengine.json, dengine.kv.access, dengine.kv.command, dengine.kv.dedup, dengine.kv.encoding, dengine.kv.heap,
+              dengine.grpc.*, dengine.kv.access, dengine.kv.command, dengine.kv.dedup, dengine.kv.encoding, dengine.kv.heap,
               dengine.kv.history, dengine.kv.lease, dengine.kv.memory, dengine.kv.provider, dengine.kv.quota, dengine.kv.range,
               dengine.kv.request, dengine.machine.*, dengine.proto.*, dengine.rocksdb.*,
               dengine.operations, dengine.operations.*, dengine.server.config.check, dengine.storage.*,

@@ -19,6 +19,7 @@
     <module.name>dengine.json</module.name>
     <maven.compiler.release>17</maven.compiler.release>
     <test.on.older.java.phase>test</test.on.older.java.phase>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 
   <dependencies>
@@ -27,4 +28,33 @@
       <artifactId>gson</artifactId>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <!-- Every type here is internal, so there is no Javadoc. Public repositories still require a jar of that name. -->
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>empty-javadoc</id>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <classifier>javadoc</classifier>
+                  <includes>
+                    <include>META-INF/LICENSE</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -135,7 +135,7 @@ final class Containers {
   static void requireSameComparator(Object value, Object restored) throws JsonException {
     Comparator<?> actual = comparator(value);
     Comparator<?> expected = comparator(restored);
-    if (actual == null || expected == null
+    if ((actual == null || expected == null)
         ? actual != null || expected != null
         : actual.getClass() != expected.getClass()) {
       throw new JsonException(

@@ -25,11 +25,13 @@ import org.jspecify.annotations.Nullable;
 /// Gson's reflective adapter does the work, but no JSON is involved: the adapter of every field
 /// passes the value itself to a [Sink], or takes it from a [Source].
 final class Members {
-  /// Stands for a field without a value.
-  static final Object ABSENT = new Object();
-
-  /// Stands for an instance of an anonymous or local class, which Gson hides.
-  static final Object HIDDEN = new Object();
+  /// What stands in for the value of a field.
+  enum Mark {
+    /// The field has no value.
+    ABSENT,
+    /// An instance of an anonymous or local class, which Gson hides.
+    HIDDEN
+  }
 
   private static final TypeAdapterFactory PASS_THROUGH =
       new TypeAdapterFactory() {
@@ -68,7 +70,7 @@ final class Members {
 
   @Nullable Object[] absent() {
     @Nullable Object[] values = new Object[names.size()];
-    Arrays.fill(values, ABSENT);
+    Arrays.fill(values, Mark.ABSENT);
     return values;
   }
 
@@ -148,7 +150,7 @@ final class Members {
 
     @Override
     public JsonWriter nullValue() {
-      accept(HIDDEN);
+      accept(Mark.HIDDEN);
       return this;
     }
 
@@ -182,7 +184,7 @@ final class Members {
 
     @Override
     public boolean hasNext() {
-      while (index < values.length && values[index] == ABSENT) {
+      while (index < values.length && values[index] == Mark.ABSENT) {
         index++;
       }
       return index < values.length;

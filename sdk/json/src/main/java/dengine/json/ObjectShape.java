@@ -62,7 +62,8 @@ final class ObjectShape implements Shape {
   public Object read(JsonInput in) throws IOException {
     @Nullable Object[] values = readFields(in);
     for (int i = 0; isRecord && i < values.length; i++) {
-      if (values[i] == Members.ABSENT && members.get(i).shape() instanceof OptionalShape optional) {
+      if (values[i] == Members.Mark.ABSENT
+          && members.get(i).shape() instanceof OptionalShape optional) {
         values[i] = optional.ofNull();
       }
     }
@@ -75,7 +76,7 @@ final class ObjectShape implements Shape {
     @Nullable Object[] initialValues = access.get(initial, new Members.Sink());
     @Nullable Object[] contents = values.clone();
     for (int i = 0; i < values.length; i++) {
-      if (values[i] instanceof ContainerShape.Contents || values[i] == Members.ABSENT) {
+      if (values[i] instanceof ContainerShape.Contents || values[i] == Members.Mark.ABSENT) {
         values[i] = initialValues[i];
       }
     }
@@ -134,10 +135,10 @@ final class ObjectShape implements Shape {
     }
     @Nullable Object[] values = access.get(value, visit.members);
     for (int i = 0; i < values.length; i++) {
-      if (values[i] == Members.ABSENT) {
+      if (values[i] == Members.Mark.ABSENT) {
         throw Visit.shared(value).in(members.get(i).location());
       }
-      if (values[i] == Members.HIDDEN) {
+      if (values[i] == Members.Mark.HIDDEN) {
         throw notExactly("an anonymous or local subclass", "its declared class")
             .in(members.get(i).location());
       }
@@ -161,7 +162,7 @@ final class ObjectShape implements Shape {
         continue;
       }
       Member member = members.get(index);
-      if (values[index] != Members.ABSENT) {
+      if (values[index] != Members.Mark.ABSENT) {
         throw new JsonException("the field appears twice").in(member.location());
       }
       try {

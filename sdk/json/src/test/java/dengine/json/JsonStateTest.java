@@ -40,7 +40,7 @@ final class JsonStateTest {
   static final class Premium extends Account {}
 
   static final class Bank {
-    final Queue<String> poorest = new PriorityQueue<>(Comparator.comparing(this::balance));
+    final Queue<String> poorest = new PriorityQueue<>(Comparator.comparingDouble(this::balance));
     final Map<String, Account> accounts = new TreeMap<>(Comparator.reverseOrder());
     final List<String> log = new ArrayList<>(List.of("opened"));
     List<String> frozen = List.of();
