@@ -1,6 +1,7 @@
 package dengine.json;
 
 import com.google.gson.Gson;
+import com.google.gson.JsonObject;
 import com.google.gson.annotations.JsonAdapter;
 import com.google.gson.annotations.SerializedName;
 import com.google.gson.reflect.TypeToken;
@@ -99,8 +100,9 @@ final class Shapes {
       return object(type, raw);
     }
     if (dialect == Dialect.STATE && isPlainClass(raw)) {
-      requireInitializers(raw);
-      return object(type, raw);
+      ObjectShape shape = object(type, raw);
+      requireConstructible(type, raw);
+      return shape;
     }
     throw unsupported(type);
   }
@@ -221,13 +223,21 @@ final class Shapes {
         && (type.getEnclosingClass() == null || Modifier.isStatic(type.getModifiers()));
   }
 
-  /// Without such a constructor, Gson creates an object without running its initializers.
-  private static void requireInitializers(Class<?> type) {
-    if (fields(type).anyMatch(Shapes::isTransient)
-        && Stream.of(type.getDeclaredConstructors())
-            .noneMatch(constructor -> constructor.getParameterCount() == 0)) {
+  /// Without a constructor that has no parameters, Gson allocates an object with `Unsafe`. That
+  /// skips the initializers, and may be unavailable, which must not first show during a restore.
+  private void requireConstructible(Type type, Class<?> raw) {
+    if (Stream.of(raw.getDeclaredConstructors()).anyMatch(one -> one.getParameterCount() == 0)) {
+      return;
+    }
+    String fix = raw.getName() + " needs a constructor without parameters, which may be private, ";
+    if (fields(raw).anyMatch(Shapes::isTransient)) {
+      throw new IllegalArgumentException(fix + "because it has transient fields");
+    }
+    try {
+      var unused = Members.builtIn(gson, type).fromJsonTree(new JsonObject());
+    } catch (RuntimeException failure) {
       throw new IllegalArgumentException(
-          type.getName() + " has transient fields, so it needs a constructor without parameters");
+          fix + "because the module jdk.unsupported is not available", failure);
     }
   }
 

@@ -218,6 +218,35 @@ final class JsonStateTest {
     assertRejected("Account.next", "more than 1000 levels");
   }
 
+  static class Seat {
+    final int row;
+
+    Seat(int row) {
+      this.row = row;
+    }
+  }
+
+  static final class CachedSeat extends Seat {
+    transient String label = "";
+
+    CachedSeat(int row) {
+      super(row);
+    }
+  }
+
+  record Hall(Seat seat) {}
+
+  record CachedHall(CachedSeat seat) {}
+
+  @Test
+  void aNestedClassNeedsAConstructorWithoutParametersForItsTransientFields() throws IOException {
+    JsonState<Hall> halls = new JsonState<>(() -> new Hall(new Seat(1)));
+
+    assertThat(roundTrip(halls, new Hall(new Seat(2))).seat().row).isEqualTo(2);
+    assertThatThrownBy(() -> new JsonState<>(() -> new CachedHall(new CachedSeat(1))))
+        .hasMessageContainingAll("CachedHall.seat: ", "constructor without parameters");
+  }
+
   static final class Lottery {
     final Random random = new Random(1);
   }
