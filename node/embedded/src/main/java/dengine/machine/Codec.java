@@ -1,6 +1,5 @@
 package dengine.machine;
 
-import dengine.json.Json;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -51,6 +50,10 @@ public interface Codec<T> {
   /// `com.google.gson`. A map whose keys are not single values is written as an array of pairs. A
   /// `byte[]` is written as an array of numbers, and can also be read from Base64.
   ///
+  /// Gson's `@SerializedName` is honored. So is `@JsonAdapter`, but then `Instant`, `Duration` and
+  /// `LocalDate` are the only time types, and optionals and composite keys are not supported. A
+  /// time zone must be known to the JDK of every node.
+  ///
   /// Encoding fails for a null key in a map, for NaN and infinities, for a number with more than
   /// 10,000 digits, and for more than 255 levels of nesting.
   ///
@@ -62,8 +65,7 @@ public interface Codec<T> {
   ///
   /// @throws IllegalArgumentException if a type is not supported
   static <T> Codec<T> json(Class<T> type) {
-    Json<T> json = Json.variantsAsReleased(type);
-    return of(json::encode, json::decode);
+    return JsonFormat.codec(type);
   }
 
   /// A codec made of two functions.

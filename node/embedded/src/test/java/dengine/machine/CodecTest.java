@@ -3,6 +3,13 @@ package dengine.machine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import com.google.gson.TypeAdapter;
+import com.google.gson.annotations.JsonAdapter;
+import com.google.gson.annotations.SerializedName;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonWriter;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -16,8 +23,10 @@ import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -162,6 +171,91 @@ final class CodecTest {
     Codec<Extended> codec = Codec.json(Extended.class);
 
     assertThat(codec.decode(codec.encode(value))).isEqualTo(value);
+  }
+
+  /// The JSON is what release 0.3.0 writes for the value.
+  private static <T> void assertFormat(Class<T> type, T value, String json) throws IOException {
+    byte[] released = json.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+    Codec<T> codec = Codec.json(type);
+
+    assertThat(codec.encode(value)).isEqualTo(released);
+    assertThat(codec.decode(released)).isEqualTo(value);
+  }
+
+  static final class EpochMillis extends TypeAdapter<Instant> {
+    @Override
+    public void write(JsonWriter out, Instant value) throws IOException {
+      out.value(value.toEpochMilli());
+    }
+
+    @Override
+    public Instant read(JsonReader in) throws IOException {
+      return Instant.ofEpochMilli(in.nextLong());
+    }
+  }
+
+  @JsonAdapter(LevelCode.class)
+  enum Level {
+    LOW,
+    HIGH
+  }
+
+  static final class LevelCode extends TypeAdapter<Level> {
+    @Override
+    public void write(JsonWriter out, Level value) throws IOException {
+      out.value(value == Level.LOW ? 1 : 2);
+    }
+
+    @Override
+    public Level read(JsonReader in) throws IOException {
+      return in.nextInt() == 1 ? Level.LOW : Level.HIGH;
+    }
+  }
+
+  record Stamped(@JsonAdapter(EpochMillis.class) Instant at) {}
+
+  record Alarm(Level level) {}
+
+  @Test
+  void gsonAdaptersKeepTheirFormat() throws IOException {
+    assertFormat(Stamped.class, new Stamped(Instant.ofEpochMilli(5)), "{'Stamped':{'at':5}}");
+    assertFormat(Alarm.class, new Alarm(Level.HIGH), "{'Alarm':{'level':2}}");
+  }
+
+  record Document(JsonElement body) {}
+
+  record Settings(Properties values) {}
+
+  record Unused(BlockingQueue<String> queue) {}
+
+  @Test
+  void typesThatOnlyGsonKnowsKeepWorking() throws IOException {
+    Properties values = new Properties();
+    values.setProperty("a", "b");
+
+    assertFormat(
+        Document.class, new Document(JsonParser.parseString("[1]")), "{'Document':{'body':[1]}}");
+    assertFormat(Settings.class, new Settings(values), "{'Settings':{'values':{'a':'b'}}}");
+    assertFormat(Unused.class, new Unused(null), "{'Unused':{'queue':null}}");
+  }
+
+  sealed interface Signal {}
+
+  enum Light implements Signal {
+    @SerializedName(value = "stop", alternate = "halt")
+    RED {}
+  }
+
+  record Shown(Light light, Signal signal) {}
+
+  @Test
+  void enumsKeepTheirNamesAndMayHaveBodies() throws IOException {
+    Shown shown = new Shown(Light.RED, Light.RED);
+    String old = "{\"Shown\":{\"light\":\"halt\",\"signal\":{\"Light\":\"halt\"}}}";
+
+    assertFormat(Shown.class, shown, "{'Shown':{'light':'stop','signal':{'Light':'stop'}}}");
+    assertThat(Codec.json(Shown.class).decode(old.getBytes(StandardCharsets.UTF_8)))
+        .isEqualTo(shown);
   }
 
   record Blob(byte[] content) {}
