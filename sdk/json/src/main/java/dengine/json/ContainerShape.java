@@ -14,7 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A collection, as a JSON array, or a map. A map whose keys have a text form is a JSON object, and
-/// any other is an array of pairs.
+/// any other is an array of pairs. So is a map in a state that has a null key: a caller only has to
+/// omit a field of a command to put one there, and that must not make snapshots fail.
 ///
 /// @param keys the shape of the keys of a map, or of the elements of a collection
 /// @param values null for a collection
@@ -82,11 +83,16 @@ record ContainerShape(
       out.close(']');
       return;
     }
-    out.open(keys instanceof ScalarShape ? '{' : '[');
-    for (Map.Entry<?, ?> entry : ((Map<?, ?>) value).entrySet()) {
+    Map<?, ?> map = (Map<?, ?>) value;
+    ScalarShape names =
+        keys instanceof ScalarShape scalar && !(dialect == Dialect.STATE && hasNullKey(map))
+            ? scalar
+            : null;
+    out.open(names != null ? '{' : '[');
+    for (Map.Entry<?, ?> entry : map.entrySet()) {
       checkKey(entry.getKey());
-      if (keys instanceof ScalarShape scalar) {
-        out.name(scalar.print(entry.getKey(), dialect));
+      if (names != null) {
+        out.name(names.print(entry.getKey(), dialect));
         out.value(values, entry.getValue());
       } else {
         out.open('[');
@@ -95,13 +101,24 @@ record ContainerShape(
         out.close(']');
       }
     }
-    out.close(keys instanceof ScalarShape ? '}' : ']');
+    out.close(names != null ? '}' : ']');
+  }
+
+  /// Some maps throw an exception from `containsKey(null)`.
+  private static boolean hasNullKey(Map<?, ?> map) {
+    for (Object key : map.keySet()) {
+      if (key == null) {
+        return true;
+      }
+    }
+    return false;
   }
 
   @Override
   public Object read(JsonInput in) throws IOException {
     List<@Nullable Object> items = new ArrayList<>();
-    if (values != null && keys instanceof ScalarShape scalar) {
+    boolean pairs = dialect == Dialect.STATE && in.peek() == '[';
+    if (values != null && keys instanceof ScalarShape scalar && !pairs) {
       for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
         items.add(scalar.parse(in.name(), dialect));
         items.add(in.value(values));
@@ -200,7 +217,7 @@ record ContainerShape(
   }
 
   private void checkKey(@Nullable Object key) throws JsonException {
-    if (key == null) {
+    if (key == null && (dialect != Dialect.STATE || !(sample instanceof HashMap))) {
       throw new JsonException("the map has a null key, which JSON cannot represent; remove it");
     }
   }

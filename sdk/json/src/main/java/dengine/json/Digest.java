@@ -41,6 +41,15 @@ final class Digest {
     return remaining < 0;
   }
 
+  long remaining() {
+    return remaining;
+  }
+
+  /// Counts values toward the limit without hashing them.
+  void count(long values) {
+    remaining -= values;
+  }
+
   /// Hashes a value that counts toward the limit.
   long element(Shape shape, @Nullable Object value) {
     remaining--;

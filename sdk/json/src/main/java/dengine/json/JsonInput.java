@@ -8,6 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -21,12 +23,19 @@ final class JsonInput {
   private static final int END = -1;
   private static final int BUFFER_CHARS = 8192;
 
+  private record Earlier(Object value, Object kind) {}
+
   final Members.Source members = new Members.Source();
 
   private final Dialect dialect;
   private final @Nullable Reader source;
   private final char[] buffer;
   private final StringBuilder token = new StringBuilder();
+
+  /// What a [SharedShape] may refer to, by number.
+  private final List<@Nullable Earlier> earlier = new ArrayList<>();
+
+  private int opened;
   private int position;
   private int limit;
   private long consumed;
@@ -72,10 +81,34 @@ final class JsonInput {
   /// Enters an array or an object, and returns whether it has a first element.
   boolean open(char opening, char closing) throws IOException {
     expect(opening);
+    opened++;
     if (++depth > dialect.maxReadDepth) {
       throw JsonException.tooDeep(dialect.maxReadDepth);
     }
     return !close(closing);
+  }
+
+  /// The number of arrays and objects that have begun.
+  int opened() {
+    return opened;
+  }
+
+  void remember(int number, Object value, Object kind) {
+    while (earlier.size() <= number) {
+      earlier.add(null);
+    }
+    earlier.set(number, new Earlier(value, kind));
+  }
+
+  Object earlier(String number, Object kind) throws JsonException {
+    double index = Double.parseDouble(number);
+    Earlier found = index < earlier.size() && index % 1 == 0 ? earlier.get((int) index) : null;
+    if (found == null || !found.kind().equals(kind)) {
+      throw new JsonException(
+          "the number %s does not refer to an earlier value of this type; has the type changed?"
+              .formatted(JsonException.quote(number)));
+    }
+    return found.value();
   }
 
   /// Returns whether another element follows, and leaves the array or object if not.

@@ -15,6 +15,7 @@ final class JsonOutput {
   private final @Nullable OutputStream sink;
   private final StringBuilder text = new StringBuilder(128);
   private boolean needsComma;
+  private long opened;
 
   /// @param sink null to collect the text for [#toBytes]
   JsonOutput(Dialect dialect, @Nullable OutputStream sink) {
@@ -39,7 +40,13 @@ final class JsonOutput {
     }
   }
 
+  /// The number of arrays and objects that have begun.
+  long opened() {
+    return opened;
+  }
+
   void open(char opening) throws JsonException {
+    opened++;
     visit.descend();
     separate();
     text.append(opening);

@@ -10,7 +10,9 @@ import java.util.function.Supplier;
 /// Static and transient fields are skipped. Thread-safe, if the state does not change meanwhile.
 ///
 /// A restored state must behave like the original. Where it would not, [#write] and [#digest]
-/// throw an exception that names the field and the fix.
+/// throw an exception that names the field and the fix. A record, an array or a collection may be
+/// stored in several places, unless it is a collection that [#read] refills. The iteration order of
+/// a `HashMap` or `HashSet` is not preserved, and an unmodifiable view is restored as a copy.
 ///
 /// @param <S> the type of the state
 public final class JsonState<S> {

@@ -46,11 +46,16 @@ final class Members {
   private final Map<String, Integer> indexes = new HashMap<>();
   private final TypeAdapter<Object> adapter;
 
-  Members(Gson gson, Type type, List<String> names) {
+  /// @param names for each field, its name and then its alternate names
+  Members(Gson gson, Type type, List<List<String>> names) {
     this.type = type;
-    this.names = names;
+    this.names = names.stream().map(all -> all.get(0)).toList();
     this.adapter = builtIn(gson, type);
-    names.forEach(name -> indexes.put(name, indexes.size()));
+    for (int i = 0; i < names.size(); i++) {
+      for (String name : names.get(i)) {
+        indexes.put(name, i);
+      }
+    }
   }
 
   static GsonBuilder gson() {

@@ -34,7 +34,9 @@ final class ObjectShape implements Shape {
     for (Member member : members) {
       Object value = values[refilled.size()];
       Shape shape = member.shape();
-      if (shape instanceof ContainerShape container && Containers.canRefill(value)) {
+      if (shape instanceof SharedShape shared
+          && shared.content() instanceof ContainerShape container
+          && Containers.canRefill(value)) {
         shape = container.restoredInto(Objects.requireNonNull(value));
       }
       refilled.add(new Member(member.name(), member.nameHash(), member.location(), shape));

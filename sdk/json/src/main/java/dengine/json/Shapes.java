@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.annotations.JsonAdapter;
 import com.google.gson.annotations.SerializedName;
 import com.google.gson.reflect.TypeToken;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.Modifier;
@@ -58,6 +59,7 @@ final class Shapes {
 
   ObjectShape root(Object initial) {
     Class<?> type = initial.getClass();
+    requireNoAdapter(type, type);
     if (!type.isRecord() && !isPlainClass(type)) {
       throw new IllegalArgumentException(
           "the state must be a record, or a top-level or static class with fields, not "
@@ -71,6 +73,7 @@ final class Shapes {
   }
 
   private Shape create(Type type, Class<?> raw) {
+    requireNoAdapter(raw, raw);
     Shape simple = simple(raw);
     if (simple != null) {
       return simple;
@@ -81,7 +84,7 @@ final class Shapes {
               ? array.getGenericComponentType()
               : raw.getComponentType();
       ArrayShape array = new ArrayShape(raw.getComponentType(), of(component));
-      return raw == byte[].class ? new BytesShape(array) : array;
+      return raw == byte[].class ? new BytesShape(array) : shareable(array, TypeToken.get(type));
     }
     if (raw == Optional.class) {
       Shape content = of(Types.arguments(type, raw).get(0));
@@ -97,7 +100,7 @@ final class Shapes {
       return container(type, raw);
     }
     if (raw.isRecord()) {
-      return object(type, raw);
+      return declare(type, object(type, raw));
     }
     if (dialect == Dialect.STATE && isPlainClass(raw)) {
       ObjectShape shape = object(type, raw);
@@ -154,27 +157,45 @@ final class Shapes {
               .formatted(type.getTypeName()),
           failure);
     }
-    return new ContainerShape(raw, dialect, keys, values, sample, factory);
+    return shareable(
+        new ContainerShape(raw, dialect, keys, values, sample, factory),
+        List.of(sample.getClass(), arguments.stream().map(TypeToken::get).toList()));
+  }
+
+  private Shape shareable(Shape shape, Object kind) {
+    return dialect == Dialect.STATE ? new SharedShape(shape, kind) : shape;
+  }
+
+  /// Makes the shape of a record or a class known.
+  private Shape declare(Type type, ObjectShape object) {
+    TypeToken<?> token = TypeToken.get(type);
+    Shape shape = token.getRawType().isRecord() ? shareable(object, token) : object;
+    known.put(token, shape);
+    return shape;
+  }
+
+  private static void requireNoAdapter(Class<?> type, AnnotatedElement part) {
+    if (part.isAnnotationPresent(JsonAdapter.class)) {
+      throw new IllegalArgumentException(
+          type.getName() + " uses @JsonAdapter, which the JSON codec does not support");
+    }
   }
 
   private ObjectShape object(Type type, Class<?> raw) {
     List<Field> fields = fields(raw).filter(field -> !isTransient(field)).toList();
-    if (raw.isAnnotationPresent(JsonAdapter.class)
-        || fields.stream().anyMatch(field -> field.isAnnotationPresent(JsonAdapter.class))) {
-      throw new IllegalArgumentException(
-          raw.getName() + " uses @JsonAdapter, which the JSON codec does not support");
-    }
-    List<String> names = fields.stream().map(Shapes::name).toList();
+    fields.forEach(field -> requireNoAdapter(raw, field));
+    List<List<String>> names = fields.stream().map(Shapes::names).toList();
     List<ObjectShape.Member> members = new ArrayList<>();
     ObjectShape shape =
         new ObjectShape(raw, reflect(raw, () -> new Members(gson, type, names)), members);
-    known.put(TypeToken.get(type), shape);
+    var unused = declare(type, shape);
     for (Field field : fields) {
       String location = raw.getSimpleName() + "." + field.getName();
       try {
         Map<Type, Type> bindings = Types.bindings(type, field.getDeclaringClass());
         Shape content = of(Types.resolve(field.getGenericType(), bindings));
-        members.add(new ObjectShape.Member(name(field), Digest.of(name(field)), location, content));
+        String name = names(field).get(0);
+        members.add(new ObjectShape.Member(name, Digest.of(name), location, content));
       } catch (IllegalArgumentException unsupported) {
         throw new IllegalArgumentException(location + ": " + unsupported.getMessage(), unsupported);
       }
@@ -206,9 +227,12 @@ final class Shapes {
     return Modifier.isTransient(field.getModifiers());
   }
 
-  private static String name(Field field) {
+  /// The name that is written, followed by the others that are read.
+  private static List<String> names(Field field) {
     SerializedName renamed = field.getAnnotation(SerializedName.class);
-    return renamed == null ? field.getName() : renamed.value();
+    return renamed == null
+        ? List.of(field.getName())
+        : Stream.concat(Stream.of(renamed.value()), Stream.of(renamed.alternate())).toList();
   }
 
   /// Classes of the JDK hide their state, and an inner class has a hidden reference to its owner.

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.DayOfWeek;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -187,6 +188,122 @@ final class JsonStateTest {
     bank.main = null;
     bank.frozen = bank.log;
     assertRejected("Bank.frozen: ", "referenced twice");
+  }
+
+  sealed interface Request {}
+
+  record Order(List<String> items, int[] counts) implements Request {}
+
+  record Draft(List<String> items) implements Request {
+    Draft {
+      items = new ArrayList<>(items);
+    }
+  }
+
+  record Group(List<Request> parts) implements Request {}
+
+  static final class Shop {
+    final Map<String, Request> byId = new HashMap<>();
+    final List<Request> history = new ArrayList<>();
+    Collection<String> lastItems = List.of();
+
+    void add(String id, Request request) {
+      byId.put(id, request);
+      history.add(request);
+    }
+  }
+
+  private final JsonState<Shop> shops = new JsonState<>(Shop::new);
+  private final Shop shop = new Shop();
+
+  private static Order decodedOrder() throws IOException {
+    Json<Order> commands = Json.variants(Order.class);
+    return commands.decode(commands.encode(new Order(List.of("tea"), new int[] {2})));
+  }
+
+  @Test
+  void aRecordThatIsStoredTwiceIsRestoredAsOne() throws IOException {
+    shop.add("a", decodedOrder());
+    shop.add("b", new Draft(List.of("milk")));
+
+    Shop restored = roundTrip(shops, shop);
+
+    assertThat(restored.history).usingRecursiveComparison().isEqualTo(shop.history);
+    assertThat(restored.history.get(0)).isSameAs(restored.byId.get("a"));
+    assertThat(restored.history.get(1)).isSameAs(restored.byId.get("b"));
+  }
+
+  @Test
+  void recordsThatShareTheirComponentsStillDoAfterARestore() throws IOException {
+    Order order = decodedOrder();
+    shop.history.add(order);
+    shop.history.add(new Order(order.items(), order.counts()));
+    shop.lastItems = order.items();
+
+    Shop restored = roundTrip(shops, shop);
+
+    Order first = (Order) restored.history.get(0);
+    Order second = (Order) restored.history.get(1);
+    assertThat(second.items()).containsExactly("tea").isSameAs(first.items());
+    assertThat(second.counts()).isSameAs(first.counts());
+    assertThat(restored.lastItems).isSameAs(first.items());
+  }
+
+  @Test
+  void aRestoredNodeCanShareWhatWasImmutableBefore() throws IOException {
+    shop.history.add(new Order(List.of("tea"), new int[0]));
+    Shop restored = roundTrip(shops, shop);
+
+    shop.byId.put("a", shop.history.get(0));
+    restored.byId.put("a", restored.history.get(0));
+
+    assertThat(roundTrip(shops, restored).byId).containsKey("a");
+    assertThat(shops.digest(shop, 100)).isPresent();
+    for (int limit = 0; limit <= 100; limit++) {
+      assertThat(shops.digest(restored, limit)).isEqualTo(shops.digest(shop, limit));
+    }
+  }
+
+  @Test
+  void aCycleThroughARecordIsRejected() {
+    Group group = new Group(new ArrayList<>());
+    group.parts().add(group);
+    shop.history.add(group);
+
+    assertThatThrownBy(() -> roundTrip(shops, shop)).hasMessageContaining("cycle");
+    assertThatThrownBy(() -> shops.digest(shop, 100)).hasMessageContaining("cycle");
+  }
+
+  @Test
+  void aLongChainOfRecordsIsRejectedBeforeTheStackOverflows() throws IOException {
+    Request chain = new Group(List.of());
+    for (int i = 0; i < 330; i++) {
+      chain = new Group(List.of(chain));
+    }
+    shop.history.add(chain);
+    assertThat(roundTrip(shops, shop).history).hasSize(1);
+
+    shop.history.set(0, new Group(List.of(new Group(List.of(chain)))));
+    assertThatThrownBy(() -> roundTrip(shops, shop)).hasMessageContaining("1000 levels");
+  }
+
+  @Test
+  void aReferenceMustPointToAnEarlierValueOfItsType() throws IOException {
+    assertThat(read("{\"main\":{\"pending\":[]}}").main).isNotNull();
+    for (String number : List.of("1", "3", "4", "1.5", "1e99")) {
+      assertThatThrownBy(() -> read("{\"main\":{\"pending\":[]},\"frozen\":" + number + "}"))
+          .hasMessageContainingAll("Bank.frozen: ", "does not refer to an earlier value");
+    }
+  }
+
+  @Test
+  void aNullKeyFromAnIncompleteCommandIsSaved() throws IOException {
+    shop.add(null, new Group(List.of()));
+    shop.add("null", new Draft(List.of()));
+    bank.open("a", 0).limits.put(null, 1L);
+
+    assertThat(roundTrip(shops, shop).byId).isEqualTo(shop.byId);
+    assertThat(roundTrip(json, bank).accounts.get("a").limits).containsEntry(null, 1L);
   }
 
   @Test

@@ -161,6 +161,27 @@ final class JsonTest {
     assertThatThrownBy(() -> JSON.decode(new byte[] {'"', -1, '"'})).hasMessageContaining("UTF-8");
   }
 
+  record Renamed(@SerializedName(value = "b", alternate = "a") int value, Size size) {}
+
+  @Test
+  void aRenamedComponentIsAlsoReadByItsAlternateName() throws IOException {
+    Json<Renamed> json = Json.variants(Renamed.class);
+    Renamed renamed = new Renamed(1, Size.SMALL);
+
+    assertThat(json.encode(renamed)).isEqualTo(utf8("{'Renamed':{'b':1,'size':'SMALL'}}"));
+    assertThat(json.decode(utf8("{'Renamed':{'a':1,'size':'SMALL'}}"))).isEqualTo(renamed);
+    assertThatThrownBy(() -> json.decode(utf8("{'Renamed':{'a':1,'b':1}}")))
+        .hasMessageContaining("appears twice");
+  }
+
+  @Test
+  void numbersThatGsonsReaderRejectsSurviveTheRoundTrip() throws IOException {
+    Json<@Nullable Object> json = Json.value(BigDecimal.class);
+    for (String number : List.of("184467440737095516160", "7".repeat(2000))) {
+      assertThat(json.decode(json.encode(new BigDecimal(number)))).hasToString(number);
+    }
+  }
+
   record Point(int x, int y) {}
 
   @Test

@@ -1,0 +1,59 @@
+package dengine.json;
+
+import java.io.IOException;
+
+/// A record, collection or array in a state, which may be stored in several places. If anything in
+/// it is mutable, separate copies would not behave like the original. So it is written once, and
+/// afterwards as a number: `n` stands for the `n`-th array or object of the JSON, counted from 1 by
+/// their opening brackets. The digest is that of separate copies.
+///
+/// @param kind equal for two shapes if each can use what the other has read
+record SharedShape(Shape content, Object kind) implements Shape {
+  @Override
+  public void write(Object value, JsonOutput out) throws IOException {
+    Visit.Earlier earlier = out.visit.earlier(value, kind);
+    if (earlier != null) {
+      out.literal(Long.toString(earlier.result()));
+      return;
+    }
+    long mutables = out.visit.mutables();
+    long number = out.opened() + 1;
+    content.write(value, out);
+    if (out.visit.mutables() > mutables) {
+      out.visit.remember(value, new Visit.Earlier(kind, number, 0));
+    }
+  }
+
+  @Override
+  public Object read(JsonInput in) throws IOException {
+    int first = in.peek();
+    if (first >= '1' && first <= '9') {
+      return in.earlier(in.scalar("a reference"), kind);
+    }
+    int number = in.opened() + 1;
+    Object value = content.read(in);
+    in.remember(number, value, kind);
+    return value;
+  }
+
+  @Override
+  public long digest(Object value, Digest digest) throws JsonException {
+    Visit.Earlier earlier = digest.visit.earlier(value, kind);
+    if (earlier != null) {
+      digest.count(earlier.values());
+      return earlier.result();
+    }
+    long mutables = digest.visit.mutables();
+    long remaining = digest.remaining();
+    long hash = content.digest(value, digest);
+    if (digest.visit.mutables() > mutables) {
+      digest.visit.remember(value, new Visit.Earlier(kind, hash, remaining - digest.remaining()));
+    }
+    return hash;
+  }
+
+  @Override
+  public boolean isDefault(Object value) {
+    return content.isDefault(value);
+  }
+}
