@@ -91,7 +91,7 @@ final class TranscriptTest {
   void aLeaderThatReachesNoMajorityStepsDown() {
     Scenario s = Scenario.of(3).chapter("n1 leads and is cut off").elects(1).beats(1);
     s.isolates(1).proposes(1, "lost").reads(1, "r");
-    s.chapter("It steps down when it has had no answer for an election timeout");
+    s.chapter("It steps down when it has had no response for an election timeout");
     s.passes(TIMEOUT).looksAtClock(1);
     s.chapter("Meanwhile the others elect n2").elects(2);
     s.chapter("n1 learns of the new leader and drops its uncommitted writes")
@@ -107,7 +107,7 @@ final class TranscriptTest {
   void aReturningNodeDoesNotDisturbTheLeader() {
     Scenario s =
         Scenario.of(3)
-            .chapter("n1 leads; n3 is cut off, and its pre-votes get no answer")
+            .chapter("n1 leads; n3 is cut off, and its pre-votes get no response")
             .elects(1);
     s.isolates(3).beats(1).beats(1).looksAtClock(3).beats(1).beats(1);
     s.chapter("n3 returns and asks once more; n1 still leads in its term");
@@ -122,7 +122,7 @@ final class TranscriptTest {
   void leadershipIsHandedOver() {
     Scenario s = Scenario.of(3).chapter("n2 does not hold the whole log yet").elects(1).beats(1);
     s.cuts(1, 2).proposes(1, "a").deliversAll().heals().transfers(1, 2);
-    s.chapter("Meanwhile writes and reads are refused").proposes(1, "b").reads(1, "r");
+    s.chapter("Meanwhile writes and reads are rejected").proposes(1, "b").reads(1, "r");
     s.chapter("As soon as n2 holds the whole log, it is asked to campaign, and is elected")
         .beats(1);
 
@@ -136,17 +136,17 @@ final class TranscriptTest {
     s.timesOut(1).delivers(1, 2).delivers(2, 1).delivers(1, 2).delivers(2, 1).reads(1, "r1");
     s.chapter("Once it is committed, a round begins; later reads wait for the next one");
     s.delivers(1, 2).delivers(2, 1).reads(1, "r2").reads(1, "r3");
-    s.chapter("The answers serve first one round, then the other").deliversAll();
+    s.chapter("The responses serve first one round, then the other").deliversAll();
 
     s.transcript().matches("read-index");
   }
 
   @Test
   void aLeaseLastsFromWhenTheHeartbeatWasSent() {
-    Scenario s = Scenario.of(3).chapter("n1 leads; no heartbeat was answered yet").elects(1);
+    Scenario s = Scenario.of(3).chapter("n1 leads; no heartbeat has had a response yet").elects(1);
     s.passes(Duration.ofMillis(100)).looksAtClock(1);
     final long sent = s.now();
-    s.chapter("The answer comes 150 ms later, and counts from when it was asked for");
+    s.chapter("The response comes 150 ms later, and counts from the time of the request");
     s.passes(Duration.ofMillis(150)).deliversAll();
     assertThat(s.raft(1).leaseUntil())
         .isEqualTo(sent + RaftOptions.DEFAULT.leaseDuration().toNanos());

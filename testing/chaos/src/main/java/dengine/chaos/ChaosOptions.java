@@ -28,7 +28,7 @@ final class ChaosOptions {
   private static final long QUOTA_PER_SECOND = 16 << 10;
   private static final long MAX_QUOTA = 64 << 20;
 
-  @Option(names = "--seconds", paramLabel = "N", description = "How long clients and faults go on.")
+  @Option(names = "--seconds", paramLabel = "N", description = "How long clients and faults run.")
   int seconds = 60;
 
   @Option(
@@ -36,7 +36,7 @@ final class ChaosOptions {
       paramLabel = "N",
       showDefaultValue = Help.Visibility.NEVER,
       description =
-          "How long they may go on until everything that must happen has happened. "
+          "How long they may continue until all required events have happened. "
               + "Default: four times --seconds.")
   Optional<Integer> maxSeconds = Optional.empty();
 
@@ -83,7 +83,7 @@ final class ChaosOptions {
       names = "--min-turns",
       paramLabel = "N",
       description =
-          "How often watches must be resumed, begin anew, overflow and break, each where that is "
+          "How often watches must be resumed, restart, overflow and break, each where that is "
               + "expected.")
   int minOutcomes = 2;
 
@@ -91,7 +91,7 @@ final class ChaosOptions {
       names = "--min-refusals",
       paramLabel = "N",
       description =
-          "Fewer checked writes that a full data quota refuses are a failure. "
+          "Fewer checked writes that a full data quota rejects are a failure. "
               + "With 0 no greedy client fills the quota.")
   int minRefusals = 20;
 
@@ -100,8 +100,8 @@ final class ChaosOptions {
       paramLabel = "N",
       showDefaultValue = Help.Visibility.NEVER,
       description =
-          "Clients record so many operations, and wait before there are more than the elapsed time "
-              + "allows. Each takes some 500 bytes. Default: 400000 a minute.")
+          "Clients record this many operations, and wait before there are more than the elapsed time "
+              + "allows. Each takes about 500 bytes. Default: 400000 a minute.")
   Optional<Integer> maxOperations = Optional.empty();
 
   @Option(
@@ -109,8 +109,8 @@ final class ChaosOptions {
       paramLabel = "N",
       showDefaultValue = Help.Visibility.NEVER,
       description =
-          "Watches record so many events, and stop then. Clients wait before there are more than "
-              + "the elapsed time allows. Each takes some 600 bytes. Default: 600000 a minute.")
+          "Watches record this many events, and stop then. Clients wait before there are more than "
+              + "the elapsed time allows. Each takes about 600 bytes. Default: 600000 a minute.")
   Optional<Integer> maxEvents = Optional.empty();
 
   @Option(
@@ -126,13 +126,13 @@ final class ChaosOptions {
   @Option(
       names = "--epoch-ms",
       paramLabel = "N",
-      description = "After so many milliseconds they move on to other keys.")
+      description = "After this many milliseconds they move on to other keys.")
   int epochMillis = (int) RegisterWorkload.DEFAULT_EPOCH.toMillis();
 
   @Option(
       names = "--pause-us",
       paramLabel = "N",
-      description = "Microseconds that each client waits after an answer.")
+      description = "Microseconds that each client waits after a response.")
   int pauseMicros = 0;
 
   @Option(

@@ -34,7 +34,7 @@ final class SoakCommand implements Callable<Integer> {
   private static final long STEADY_PAUSE_MILLIS = 10;
   private static final long SECONDS_DEAD = 5;
 
-  @Option(names = "--seconds", paramLabel = "N", description = "How long the bursts go on.")
+  @Option(names = "--seconds", paramLabel = "N", description = "How long the bursts run.")
   int seconds = 600;
 
   @Option(names = "--load", paramLabel = "PERCENT", description = "The part of the time with load.")

@@ -229,7 +229,7 @@ public final class Scenario {
   }
 
   public Scenario losesAll() {
-    transcript.act(now, "what is under way is lost");
+    transcript.act(now, "messages in flight are lost");
     mail.clear();
     return this;
   }

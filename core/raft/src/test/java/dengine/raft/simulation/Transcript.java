@@ -93,7 +93,7 @@ public final class Transcript {
       case Effect.Accept(Ticket ticket, Position position) ->
           "n%d accepts %s at %s".formatted(node, ticket, line(position));
       case Effect.Refuse(Ticket ticket, Refusal reason) ->
-          "n%d refuses %s: %s".formatted(node, ticket, reason);
+          "n%d rejects %s: %s".formatted(node, ticket, reason);
       case Effect.Announce(RoleChange change) ->
           "n%d is %s in term %d%s"
               .formatted(

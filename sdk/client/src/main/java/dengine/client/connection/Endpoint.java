@@ -298,7 +298,7 @@ final class Endpoint {
     }
   }
 
-  /// The server rejects this client, and will keep doing so until somebody intervenes.
+  /// The server has rejected this client, and a retry with the same settings would fail too.
   ///
   /// @param error creates the exception for each call that fails because of it
   void rejected(SessionStream from, String why, Supplier<RejectedException> error) {
