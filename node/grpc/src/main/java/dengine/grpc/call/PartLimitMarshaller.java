@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param delegate parses the message
 /// @param type type of the message
-public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
+/// @param aliases whether keys and values point into the message, which saves a copy. They must not
+///     on a stream: a session counts each command on its own, so one small command that waits would
+///     keep a large message in memory without being charged for it
+public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type, boolean aliases)
     implements Marshaller<T> {
 
   /// Nested messages and unknown fields that any request may have. It covers all commands that may
@@ -58,7 +61,10 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
       return ServerMethodDefinition.create(
           descriptor.toBuilder()
               .setRequestMarshaller(
-                  new PartLimitMarshaller<>(parser, prototype.getDescriptorForType()))
+                  new PartLimitMarshaller<>(
+                      parser,
+                      prototype.getDescriptorForType(),
+                      descriptor.getType().clientSendsOneMessage()))
               .build(),
           method.getServerCallHandler());
     }
@@ -84,12 +90,12 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type)
     }
   }
 
-  /// Keys and values point into the array. gRPC's parser would copy them once more.
+  /// gRPC's parser would first copy the message into a buffer of its own.
   private T parseInPlace(byte[] message) {
     if (delegate instanceof PrototypeMarshaller<T> parser
         && parser.getMessagePrototype() instanceof Message prototype) {
       CodedInputStream in = UnsafeByteOperations.unsafeWrap(message).newCodedInput();
-      in.enableAliasing(true);
+      in.enableAliasing(aliases);
       try {
         Message parsed = prototype.getParserForType().parseFrom(in);
         in.checkLastTagWas(0);

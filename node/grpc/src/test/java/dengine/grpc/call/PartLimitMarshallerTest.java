@@ -13,6 +13,7 @@ import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.ByteArrayInputStream;
+import java.util.Arrays;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
@@ -87,6 +88,26 @@ class PartLimitMarshallerTest {
         SessionRequest.newBuilder().addCommands(Command.newBuilder().setGetMany(keys)).build();
 
     assertThat(parsed(request.toByteArray())).isEqualTo(request);
+  }
+
+  @Test
+  void aCommandOfASessionDoesNotPointIntoItsMessage() {
+    Put put = Put.newBuilder().setValue(ByteString.copyFromUtf8("value")).build();
+    SessionRequest request =
+        SessionRequest.newBuilder().addCommands(Command.newBuilder().setPut(put)).build();
+    byte[] message = request.toByteArray();
+    SessionRequest parsed =
+        bounded.parse(
+            new ByteArrayInputStream(message) {
+              @Override
+              public byte[] readAllBytes() {
+                return message; // not a copy
+              }
+            });
+
+    Arrays.fill(message, (byte) 0);
+
+    assertThat(parsed).isEqualTo(request);
   }
 
   @Test
