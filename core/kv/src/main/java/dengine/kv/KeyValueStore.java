@@ -98,6 +98,9 @@ public interface KeyValueStore extends StateMachine {
     if (parsed.hasCaller() || parsed.writeId() != null || parsed.isTransaction()) {
       return 2;
     }
+    if (parsed.keyLengthOfPlainPut() > 0) {
+      return 1;
+    }
     return switch (parsed.action()) {
       case Action.WriteKey(EncodedCommand write) ->
           // The empty key holds the access rules.

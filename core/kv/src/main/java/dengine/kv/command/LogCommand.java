@@ -66,20 +66,21 @@ public final class LogCommand {
 
   /// Parses the payload of a log entry, without copying it.
   public static LogCommand parse(byte[] entry) {
+    return new LogCommand(entry, callerBytes(entry));
+  }
+
+  private static int callerBytes(byte[] entry) {
     if (entry.length < USER_AT + Long.BYTES || entry[0] != VERSION || entry[1] != CALLER) {
-      return parseWithoutCaller(entry);
+      return 0;
     }
     // If the name's length is wrong, nothing remains for the body, which makes it malformed.
-    return new LogCommand(entry, Math.min(USER_AT + userBytes(entry) + Long.BYTES, entry.length));
+    int userBytes = (short) BigEndian.SHORT.get(entry, HEAD_BYTES) & 0xffff;
+    return Math.min(USER_AT + userBytes + Long.BYTES, entry.length);
   }
 
   /// Like [#parse], but an entry that names a caller is malformed.
   public static LogCommand parseWithoutCaller(byte[] entry) {
     return new LogCommand(entry, 0);
-  }
-
-  private static int userBytes(byte[] entry) {
-    return (short) BigEndian.SHORT.get(entry, HEAD_BYTES) & 0xffff;
   }
 
   /// Whether permissions apply. A command without a caller comes from the application.
@@ -127,6 +128,12 @@ public final class LogCommand {
   /// Whether the body has the kind of an [Action.WriteKey].
   public boolean isOfOneKey() {
     return bodyLength() >= HEAD_BYTES && EncodedCommand.isOfOneKey(bytes[bodyAt + 1]);
+  }
+
+  /// The key's length if this puts a user's key without a time to live; otherwise 0. Unlike
+  /// [#action], it allocates nothing, for the checks that precede every write.
+  public int keyLengthOfPlainPut() {
+    return EncodedCommand.keyLengthOfPlainPut(bytes, bodyAt);
   }
 
   public int bodyLength() {

@@ -44,6 +44,9 @@ public final class EncodedCommand {
   /// Version, kind and length of the key.
   private static final int HEADER_BYTES = 2 + Short.BYTES;
 
+  /// The length of a put without a time to live, excluding its key and value.
+  public static final int PLAIN_PUT_BYTES = HEADER_BYTES + Integer.BYTES;
+
   private static final byte[] NOTHING = {};
 
   /// Holds the key and the expected value.
@@ -74,6 +77,19 @@ public final class EncodedCommand {
   public static boolean isOfOneKey(byte second) {
     int kindOfCommand = second & ~WITH_TTL;
     return kindOfCommand >= PUT && kindOfCommand <= SWAP_IF_EQUAL;
+  }
+
+  /// The key's length if the rest of the array is a valid put without a time to live; otherwise 0.
+  public static int keyLengthOfPlainPut(byte[] encoded, int from) {
+    int length = encoded.length - from;
+    if (length < PLAIN_PUT_BYTES || encoded[from] != VERSION || encoded[from + 1] != PUT) {
+      return 0;
+    }
+    int key = (short) BigEndian.SHORT.get(encoded, from + 2) & 0xffff;
+    int value = length - PLAIN_PUT_BYTES - key;
+    return value >= 0 && value == (int) BigEndian.INT.get(encoded, from + HEADER_BYTES + key)
+        ? key
+        : 0;
   }
 
   /// Whether this is a compare-and-swap.

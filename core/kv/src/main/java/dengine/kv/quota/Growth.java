@@ -77,7 +77,7 @@ public final class Growth {
   }
 
   private long of(LogCommand command, Credit credit) {
-    long own = of(command.action(), credit);
+    long own = ofBody(command, credit);
     WriteId id = command.writeId();
     long session =
         id == null
@@ -86,15 +86,20 @@ public final class Growth {
     if (session == 0) {
       return own;
     }
-    long written = credit == Credit.NONE ? own : of(command.action(), Credit.NONE);
+    long written = credit == Credit.NONE ? own : ofBody(command, Credit.NONE);
     if (written == 0) {
       return own;
     }
     return (own < 0 && records.isLimitedByLeases() ? 0 : own) + session;
   }
 
-  private long of(Action action, Credit credit) {
-    return switch (action) {
+  private long ofBody(LogCommand command, Credit credit) {
+    int keyLength = command.keyLengthOfPlainPut();
+    if (keyLength > 0 && credit == Credit.NONE) {
+      int valueLength = command.bodyLength() - EncodedCommand.PLAIN_PUT_BYTES - keyLength;
+      return ofPut(keyLength, valueLength, Expiry.NEVER, null, credit);
+    }
+    return switch (command.action()) {
       case Action.WriteKey(EncodedCommand write) ->
           write.kind == EncodedCommand.DELETE ? 0 : ofPut(write, credit);
       case Action.Commit(Transaction transaction) -> of(transaction, credit);

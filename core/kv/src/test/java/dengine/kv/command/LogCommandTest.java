@@ -11,8 +11,10 @@ import dengine.api.Operation;
 import dengine.api.Transaction;
 import dengine.api.expiry.Expiry;
 import dengine.kv.access.Caller;
+import dengine.kv.encoding.EncodedCommand;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -81,6 +83,38 @@ final class LogCommandTest {
         Action action = LogCommand.parse(Arrays.copyOf(entry, length)).action();
         assertThat(action instanceof Action.Malformed).isEqualTo(length != entry.length);
       }
+    }
+  }
+
+  @Test
+  void aPlainPutIsRecognizedExactlyIfItParsesAsOne() {
+    ByteBuffer value = ByteBuffer.allocate(2);
+    byte[] put = PLAIN.put(KEY, value, Expiry.NEVER);
+    List<byte[]> entries = new ArrayList<>();
+    for (byte[] entry :
+        List.of(
+            put,
+            withCaller(ADA, deduplicated(7, 1, 0, put)),
+            PLAIN.put(KEY, value, new Expiry.After(9)),
+            DELETE)) {
+      for (int at = 0; at < entry.length; at++) {
+        entries.add(Arrays.copyOf(entry, at + 2));
+        for (int other = Byte.MIN_VALUE; other <= Byte.MAX_VALUE; other++) {
+          entries.add(entry.clone());
+          entries.getLast()[at] = (byte) other;
+        }
+      }
+    }
+
+    for (byte[] entry : entries) {
+      LogCommand command = LogCommand.parse(entry);
+      int expected =
+          command.action() instanceof Action.WriteKey(EncodedCommand write)
+                  && write.kind == EncodedCommand.PUT
+                  && write.expiry instanceof Expiry.Never
+              ? write.keyLength
+              : 0;
+      assertThat(command.keyLengthOfPlainPut()).as(Arrays.toString(entry)).isEqualTo(expected);
     }
   }
 
