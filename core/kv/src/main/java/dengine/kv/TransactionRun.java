@@ -13,6 +13,7 @@ import dengine.api.RangeResult;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.api.expiry.Expiry;
+import dengine.kv.TransactionCommand.ReadSteps;
 import dengine.kv.command.TransactionCodec;
 import dengine.kv.dedup.EvictedResult;
 import java.util.ArrayList;
@@ -109,7 +110,8 @@ final class TransactionRun {
               hasReads = true;
               yield null;
             }
-            case Operation.Query(RangeQuery query) when !query.keys().isOneKey() -> {
+            case Operation.Query(RangeQuery query)
+                when !query.keys().isOneKey() && !(store instanceof ReadSteps) -> {
               store.visit(query.keys(), false, (unused, ignored, unused2) -> mayVisit());
               yield null;
             }
@@ -247,6 +249,9 @@ final class TransactionRun {
   }
 
   private RangeResult read(RangeQuery query) {
+    if (store instanceof ReadSteps reads) {
+      return reads.query(query);
+    }
     long max = hasReads ? Limits.LARGEST_RESPONSE / 2 : Limits.LARGEST_RESPONSE;
     RangeCollector collector =
         RangeCollector.thatCutsOff(

@@ -7,24 +7,25 @@ import dengine.api.Entry;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
-import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.grpc.call.ResultSize;
+import dengine.kv.BatchWork;
+import dengine.kv.RecordVisitor;
 import dengine.kv.TransactionCommand;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
-/// Runs a [read-only][Transaction#isReadOnly] transaction without a log entry. It reads the keys of
-/// the conditions and operations one after the other, all at the same revision.
+/// Runs a [read-only][Transaction#isReadOnly] transaction without a log entry. It is evaluated by
+/// the same code as in the log, but each of its steps is a query, all at the same revision.
 ///
 /// Only each single read is bounded, so it gives up on large transactions. They go through the log,
 /// which limits a transaction as a whole.
-final class ReadOnlyTransaction {
+final class ReadOnlyTransaction implements TransactionCommand.ReadSteps {
 
   private static final long MAX_BYTES = 256 << 10;
   private static final long MAX_KEYS = 10_000;
@@ -46,39 +47,46 @@ final class ReadOnlyTransaction {
     if (revision == 0) {
       return Optional.empty(); // in a query, 0 means the latest revision
     }
+    // Unlike a single key, a range is read without its values unless they are compared.
+    List<Condition> conditions =
+        transaction.conditions().stream().map(ReadOnlyTransaction::onRange).toList();
+    var command =
+        new TransactionCommand(
+            new Transaction(conditions, transaction.operations(), transaction.alternatives()));
     try {
-      return Optional.of(new ReadOnlyTransaction(revision, store).run(transaction));
+      Object result =
+          command.apply(revision, new ReadOnlyTransaction(revision, store), new BatchWork());
+      return result instanceof TransactionResult found ? Optional.of(found) : Optional.empty();
     } catch (CompactedException | InvalidRequestException | UnsupportedOperationException gaveUp) {
       return Optional.empty();
     }
   }
 
-  private TransactionResult run(Transaction transaction) {
-    boolean succeeded = transaction.conditions().stream().allMatch(this::holds);
-    List<Optional<KeyValue>> found = new ArrayList<>();
-    List<RangeResult> ranges = new ArrayList<>();
-    for (Operation operation : succeeded ? transaction.operations() : transaction.alternatives()) {
-      if (operation instanceof Operation.Get(Bytes key)) {
-        List<Entry> entries = read(RangeQuery.of(KeyRange.only(key))).entries();
-        found.add(entries.stream().findFirst().map(Entry::keyValue));
-      } else if (operation instanceof Operation.Query(RangeQuery query)) {
-        ranges.add(read(query));
-      } // etcd wraps a branch whose past reads have failed in a transaction that does nothing
+  private static Condition onRange(Condition condition) {
+    return condition instanceof Condition.OfRange
+        ? condition
+        : new Condition.OfRange(KeyRange.only(condition.key()), condition);
+  }
+
+  @Override
+  public @Nullable Entry find(Bytes key) {
+    List<Entry> entries = query(RangeQuery.of(KeyRange.only(key))).entries();
+    return entries.isEmpty() ? null : entries.getFirst();
+  }
+
+  @Override
+  public void visit(KeyRange range, boolean values, RecordVisitor visitor) {
+    RangeQuery query = RangeQuery.of(range);
+    for (Entry entry : query(values ? query : query.keysOnly()).entries()) {
+      KeyValue record = entry.keyValue();
+      if (!visitor.visit(record.createRevision(), record.modRevision(), () -> entry)) {
+        return;
+      }
     }
-    return new TransactionResult(succeeded, revision, found, ranges, List.of(), List.of());
   }
 
-  private boolean holds(Condition condition) {
-    Condition.OfRange range =
-        condition instanceof Condition.OfRange given
-            ? given
-            : new Condition.OfRange(KeyRange.only(condition.key()), condition);
-    RangeQuery query = RangeQuery.of(range.keys());
-    RangeResult found = read(range.each() instanceof Condition.OfValue ? query : query.keysOnly());
-    return TransactionCommand.holdsForAll(range.each(), found.entries());
-  }
-
-  private RangeResult read(RangeQuery query) {
+  @Override
+  public RangeResult query(RangeQuery query) {
     if (bytes > MAX_BYTES || keys > MAX_KEYS) {
       throw new InvalidRequestException("the transaction is too large to read step by step");
     }
@@ -86,5 +94,15 @@ final class ReadOnlyTransaction {
     keys += found.count();
     bytes += ResultSize.of(found);
     return new RangeResult(revision, found.entries(), found.count(), found.more());
+  }
+
+  @Override
+  public void execute(byte[] command) {
+    throw new IllegalStateException("a write in a read-only transaction");
+  }
+
+  @Override
+  public boolean hasLease(long id) {
+    throw new IllegalStateException("a write in a read-only transaction");
   }
 }

@@ -14,14 +14,22 @@ import dengine.api.Role;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.api.WriteNumber;
+import dengine.kv.KeyValueStore;
+import dengine.kv.KvStore;
 import dengine.kv.access.Caller;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ReadOnlyTransactionTest {
 
@@ -93,6 +101,54 @@ final class ReadOnlyTransactionTest {
 
     assertThat(read.revision()).isGreaterThan(written);
     assertThat(read.found()).hasSize(2);
+  }
+
+  @Test
+  void aConditionOnTheVersionOfALargeValueNeedsNoLogEntry() {
+    long before = client.put(Bytes.of("large"), Bytes.wrap(new byte[1 << 19]));
+    Transaction transaction =
+        new Transaction(List.of(Condition.exists("large")), GET_A.operations(), List.of());
+
+    for (int i = 0; i < 20; i++) {
+      client.commit(transaction);
+    }
+
+    assertThat(client.commit(transaction).revision()).isBetween(before, before + 10);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void itGoesThroughTheLogIfItsRevisionIsGone(boolean async, @TempDir Path directory) {
+    engine.close();
+    AtomicLong compaction = new AtomicLong();
+    KeyValueStore store =
+        beforeEachQuery(() -> compaction.set(client.compact(client.put("a", "new"))));
+    engine = EmbeddedEngine.builder(EngineConfig.of(directory)).store(store).start();
+    engine.waitReady(Duration.ofSeconds(60));
+    client = engine.client();
+    client.put("a", "old");
+
+    TransactionResult read = async ? client.async().commit(GET_A).join() : client.commit(GET_A);
+
+    assertThat(read.found().getFirst().orElseThrow().value()).isEqualTo(Bytes.of("new"));
+    assertThat(read.revision()).isGreaterThan(compaction.get());
+  }
+
+  private static KeyValueStore beforeEachQuery(Runnable task) {
+    KeyValueStore store = new KvStore();
+    InvocationHandler calls =
+        (unused, method, arguments) -> {
+          if (method.getName().equals("query") || method.getName().equals("collect")) {
+            task.run();
+          }
+          try {
+            return method.invoke(store, arguments);
+          } catch (InvocationTargetException failed) {
+            throw failed.getCause();
+          }
+        };
+    Class<?>[] type = {KeyValueStore.class};
+    return (KeyValueStore) Proxy.newProxyInstance(type[0].getClassLoader(), type, calls);
   }
 
   @Test
