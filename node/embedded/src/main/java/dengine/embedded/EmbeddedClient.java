@@ -174,53 +174,52 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public long put(Bytes key, Bytes value) {
-    return write(new Request.Put(key, value, Expiry.NEVER));
+    return call(new Request.Put(key, value, Expiry.NEVER));
   }
 
   @Override
   public long put(Bytes key, Bytes value, Duration ttl) {
-    return write(new Request.Put(key, value, expiry(ttl)));
+    return call(new Request.Put(key, value, expiry(ttl)));
   }
 
   @Override
   public long delete(Bytes key) {
-    return write(new Request.Delete(key));
+    return call(new Request.Delete(key));
   }
 
   @Override
   public TransactionResult commit(Transaction transaction) {
-    scope.requireOpen();
-    return service.commit(transaction, context);
+    return call(Request.of(transaction));
   }
 
   @Override
   public Swap compareAndSwap(Bytes key, Optional<Bytes> expected, Bytes value) {
-    return write(new Request.CompareAndSwap(key, expected, value, Expiry.NEVER));
+    return call(new Request.CompareAndSwap(key, expected, value, Expiry.NEVER));
   }
 
   @Override
   public Swap compareAndSwap(Bytes key, Optional<Bytes> expected, Bytes value, Duration ttl) {
-    return write(new Request.CompareAndSwap(key, expected, value, expiry(ttl)));
+    return call(new Request.CompareAndSwap(key, expected, value, expiry(ttl)));
   }
 
   @Override
   public Optional<KeyValue> get(Bytes key, ReadPolicy policy) {
-    return read(new Request.Get(key, policy));
+    return call(new Request.Get(key, policy));
   }
 
   @Override
   public Values getMany(List<Bytes> keys, ReadPolicy policy) {
-    return read(new Request.GetMany(keys, policy));
+    return call(new Request.GetMany(keys, policy));
   }
 
   @Override
   public Page scan(Scan scan) {
-    return read(new Request.ScanPage(scan));
+    return call(new Request.ScanPage(scan));
   }
 
   @Override
   public RangeResult query(RangeQuery query) {
-    return read(new Request.Query(query));
+    return call(new Request.Query(query));
   }
 
   @Override
@@ -230,7 +229,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public long compact(long revision) {
-    return write(new Request.Compact(revision));
+    return call(new Request.Compact(revision));
   }
 
   @Override
@@ -250,20 +249,17 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   @Override
   public Optional<Duration> timeLeft(Bytes key) {
-    scope.requireOpen();
-    return service.awaitTimeLeft(key, context);
+    return call(new Request.TimeLeft(key));
   }
 
   @Override
   public List<Member> members() {
-    scope.requireOpen();
-    return service.cluster().list();
+    return call(new Request.ListMembers());
   }
 
   @Override
   public Optional<Leader> leader() {
-    scope.requireOpen();
-    return service.cluster().leader();
+    return call(new Request.FindLeader());
   }
 
   /// Counts the failed calls of all clients of this engine.
@@ -312,13 +308,8 @@ public final class EmbeddedClient implements Client, CallerAware {
     var unused = watch.thenAccept(Watch::close);
   }
 
-  private <T> T write(Request.Write<T> request) {
+  private <T> T call(Request<T> request) {
     scope.requireOpen();
-    return service.write(request, context);
-  }
-
-  private <T> T read(Request.Read<T> request) {
-    scope.requireOpen();
-    return service.reads().call(request, context);
+    return service.call(request, context);
   }
 }

@@ -52,6 +52,16 @@ final class Futures {
     return future;
   }
 
+  /// Returns the result of a completed future, or throws its failure unwrapped.
+  static <T> T resultOf(CompletableFuture<T> done) {
+    Throwable failure = done.isCompletedExceptionally() ? done.exceptionNow() : null;
+    return switch (failure) {
+      case RuntimeException unchecked -> throw unchecked;
+      case Error error -> throw error;
+      case null, default -> done.resultNow();
+    };
+  }
+
   /// Starts a call, and completes the future with its outcome.
   static <T> void pass(CompletableFuture<T> future, Supplier<CompletableFuture<T>> call) {
     try {

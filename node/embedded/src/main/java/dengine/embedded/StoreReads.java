@@ -14,6 +14,7 @@ import dengine.engine.Node;
 import dengine.kv.Limits;
 import dengine.kv.access.Caller;
 import dengine.kv.access.GuardedStore;
+import dengine.kv.request.Delivery;
 import dengine.kv.request.Request;
 import dengine.kv.request.RequestContext;
 import java.time.Duration;
@@ -52,12 +53,6 @@ record StoreReads(
               ? readOne(policy, lookup, context)
               : readMany(policy, lookup, query.limit() > 0, context);
     };
-  }
-
-  /// Starts a read-only transaction. Its result is empty if it must go through the log.
-  CompletableFuture<Optional<TransactionResult>> submit(
-      Request.ReadOnly request, RequestContext context) {
-    return readMany(request.policy(), lookup(request, context), true, context);
   }
 
   /// Runs a read on the calling thread.
@@ -158,6 +153,9 @@ record StoreReads(
 
   /// Reads a single key, on the thread that finds the policy satisfied unless it needs the disk.
   <T> CompletableFuture<T> readOne(ReadPolicy policy, Supplier<T> lookup, RequestContext context) {
+    if (context.delivery() == Delivery.BLOCKING) {
+      return CompletableFuture.completedFuture(call(policy, lookup, context));
+    }
     if (isBehind(context)) {
       return afterMinRevision(context, () -> readOne(policy, lookup, context));
     }
@@ -169,6 +167,9 @@ record StoreReads(
   /// @param hasLimit whether the caller has limited the number of entries
   <T> CompletableFuture<T> readMany(
       ReadPolicy policy, Supplier<T> lookup, boolean hasLimit, RequestContext context) {
+    if (context.delivery() == Delivery.BLOCKING) {
+      return CompletableFuture.completedFuture(call(policy, lookup, context));
+    }
     if (!context.isApplication()) {
       int budget = hasLimit ? ReadQueues.SMALL_PAGE_BYTES : ReadQueues.SMALL_RANGE_BYTES;
       return read(policy, lookup, queues.range(budget, context.deadline()), context);

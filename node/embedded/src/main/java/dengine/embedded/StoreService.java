@@ -13,6 +13,7 @@ import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.engine.Node;
 import dengine.kv.access.GuardedStore;
+import dengine.kv.request.Delivery;
 import dengine.kv.request.Request;
 import dengine.kv.request.RequestContext;
 import dengine.kv.request.RequestService;
@@ -74,13 +75,20 @@ record StoreService(
     }
   }
 
-  /// Runs a write, and waits for its result.
-  <T> T write(Request.Write<T> request, RequestContext context) {
-    if (!(context.viaLeader()
-        && request instanceof Request.ValueWrite<T> write
-        && writes.needsRemainingTtl(write))) {
-      return writes.call(request, context);
-    }
+  /// Runs a request on the calling thread, and returns its result. Not for leases and watches,
+  /// whose steps cannot block.
+  <T> T call(Request<T> request, RequestContext context) {
+    return switch (request) {
+      case Request.ValueWrite<T> write
+          when context.viaLeader() && writes.needsRemainingTtl(write) ->
+          writeWithRemainingTtl(write, context);
+      case Request.Write<T> write -> writes.call(write, context);
+      case Request.Read<T> read -> reads.call(read, context);
+      default -> Futures.resultOf(submit(request, context.withDelivery(Delivery.BLOCKING)));
+    };
+  }
+
+  private <T> T writeWithRemainingTtl(Request.ValueWrite<T> write, RequestContext context) {
     writes.checkLimits(write);
     long start = node.clock().nanoTime();
     Request.Write<T> exact =
@@ -92,38 +100,16 @@ record StoreService(
     return writes.call(exact, rest);
   }
 
-  /// Runs a transaction, and waits for its result.
-  TransactionResult commit(Transaction transaction, RequestContext context) {
-    if (!(Request.of(transaction) instanceof Request.ReadOnly request)) {
-      return writes.call(new Request.Commit(transaction), context);
-    }
-    long start = node.clock().nanoTime();
-    return reads
-        .call(request.policy(), reads.lookup(request, context), context)
-        .orElseGet(() -> writes.call(new Request.Commit(transaction), since(start, context)));
-  }
-
   private CompletableFuture<TransactionResult> readOnly(
       Request.ReadOnly request, RequestContext context) {
     Request.Commit throughLog = new Request.Commit(request.transaction());
     long start = node.clock().nanoTime();
     return then(
-        reads.submit(request, context),
+        reads.readMany(request.policy(), reads.lookup(request, context), true, context),
         result ->
             result.isPresent()
                 ? CompletableFuture.completedFuture(result.get())
                 : writes.submit(throughLog, since(start, context)));
-  }
-
-  /// Returns the time until a key expires, and waits for it.
-  Optional<Duration> awaitTimeLeft(Bytes key, RequestContext context) {
-    Supplier<Optional<Duration>> lookup = reads.lookupTimeLeft(key, context);
-    try {
-      var unused = writes.call(TICK, context);
-    } catch (OutcomeUnknownException unknown) {
-      throw NodeErrors.ofRead(unknown);
-    }
-    return lookup.get();
   }
 
   private CompletableFuture<Optional<Duration>> timeLeft(Bytes key, RequestContext context) {

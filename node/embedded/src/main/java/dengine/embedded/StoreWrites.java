@@ -24,6 +24,7 @@ import dengine.kv.command.LogCommand;
 import dengine.kv.command.TransactionCodec;
 import dengine.kv.command.WriteId;
 import dengine.kv.dedup.EvictedResult;
+import dengine.kv.request.Delivery;
 import dengine.kv.request.Request;
 import dengine.kv.request.RequestContext;
 import dengine.raft.Refusal;
@@ -41,6 +42,9 @@ record StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
   <T> CompletableFuture<T> submit(Request.Write<T> request, RequestContext context) {
     byte[] command;
     try {
+      if (context.delivery() == Delivery.BLOCKING) {
+        return CompletableFuture.completedFuture(call(request, context));
+      }
       checkLimits(request);
       command = encode(request, context);
     } catch (DEngineException rejected) {

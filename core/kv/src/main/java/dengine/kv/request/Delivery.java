@@ -9,5 +9,8 @@ public enum Delivery {
   TASK,
 
   /// On the thread that has the result. For servers, whose callbacks never block.
-  DIRECT
+  DIRECT,
+
+  /// On the calling thread, which waits for each step. The future is complete when it is returned.
+  BLOCKING
 }
