@@ -100,8 +100,8 @@ final class ChaosOptions {
       paramLabel = "N",
       showDefaultValue = Help.Visibility.NEVER,
       description =
-          "Clients record this many operations, and wait before there are more than the elapsed time "
-              + "allows. Each takes about 500 bytes. Default: 400000 a minute.")
+          "Clients record this many operations, and wait before there are more than the elapsed "
+              + "time allows. Each takes about 500 bytes. Default: 400000 a minute.")
   Optional<Integer> maxOperations = Optional.empty();
 
   @Option(
