@@ -1,5 +1,7 @@
 package dengine.embedded;
 
+import dengine.api.ClusterUnavailableException;
+import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.NewMember;
 import dengine.engine.Node;
@@ -19,12 +21,21 @@ import dengine.storage.StorageOptions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// Finds a node's cluster: discovers the cluster's id before anything is written, and asks the
 /// cluster to add the node once it is running.
 final class ClusterJoin {
+  private static final System.Logger LOG = System.getLogger(EmbeddedNode.class.getName());
+  private static final long SEARCH_PAUSE_SECONDS = 3;
+
+  /// The id of a pattern's cluster is derived from so many members, whatever the initial size. A
+  /// node stores the id before it has found its cluster, so a change of size must not affect it.
+  private static final int MEMBERS_IN_ID = 3;
+
   private final EngineConfig config;
   private final String machine;
   private final @Nullable StorageEngine given;
@@ -76,16 +87,20 @@ final class ClusterJoin {
   /// Turns an initial member of a pattern into a joining node if its cluster already exists.
   EngineConfig chooseRole(EngineConfig located, StorageEngine storage) {
     List<String> seeds =
-        ordinal == null ? List.of() : ordinal.seeds(storage, config.effectiveClusterId());
+        ordinal == null ? List.of() : ordinal.seeds(storage, located.effectiveClusterId());
     return seeds.isEmpty()
         ? located
         : located.toBuilder()
             .node(located.nodeId(), List.of(located.self()))
-            .join(new Join(seeds, false, 0, settings.joinTimeout()))
+            .join(through(seeds))
             .build();
   }
 
-  private Optional<JoinClient.Cluster> findExisting(List<String> addresses) {
+  private Join through(List<String> seeds) {
+    return new Join(seeds, false, 0, settings.joinTimeout());
+  }
+
+  private Optional<JoinClient.Found> findExisting(List<String> addresses) {
     try (PeerSecurity security = PeerSecurity.of(config.tls())) {
       return JoinClient.findExisting(addresses, security, machine);
     }
@@ -99,7 +114,9 @@ final class ClusterJoin {
 
   private JoinClient.Cluster find(Join join) {
     try (PeerSecurity security = PeerSecurity.of(config.tls())) {
-      return JoinClient.find(join.seeds(), security, machine, join.timeout());
+      return settings.memberPattern().isPresent()
+          ? JoinClient.findBootstrapped(join.seeds(), security, machine, join.timeout())
+          : JoinClient.find(join.seeds(), security, machine, join.timeout());
     }
   }
 
@@ -109,7 +126,9 @@ final class ClusterJoin {
       return find(join).clusterId();
     }
     if (ordinal != null) {
-      return ordinal.clusterOfNewDisk(config.effectiveClusterId());
+      List<MemberAddress> first = config.members().stream().limit(MEMBERS_IN_ID).toList();
+      return ordinal.clusterOfNewDisk(
+          EngineConfig.of(first.getFirst().id(), first, config.dataDir()).effectiveClusterId());
     }
     long drawn = random.nextLong();
     while (drawn == 0) {
@@ -124,6 +143,12 @@ final class ClusterJoin {
   Map<Integer, String> join(
       EngineConfig located, Node node, StorageEngine storage, @Nullable Transport transport) {
     Join join = located.join();
+    if (ordinal != null && join == null && transport != null && isWaiting(node)) {
+      Thread.ofPlatform()
+          .daemon()
+          .name("dengine-search")
+          .start(() -> searchWhileWaiting(ordinal, node, storage));
+    }
     if (join == null || transport == null || node.membership().membership().isMember(node.id())) {
       return Map.of();
     }
@@ -139,6 +164,51 @@ final class ClusterJoin {
             }
           });
       return members;
+    } catch (ClusterUnavailableException failure) {
+      throw ordinal == null ? failure : notAdmitted(located, failure);
+    }
+  }
+
+  private static ClusterUnavailableException notAdmitted(
+      EngineConfig located, ClusterUnavailableException cause) {
+    return new ClusterUnavailableException(
+        ("node %d has no data, and does not bootstrap a second cluster because other members have"
+                + " the data of cluster %x. If that cluster has permanently lost its quorum, use"
+                + " 'dengine recover' on a surviving member, or restore a backup. Cause: %s")
+            .formatted(located.nodeId(), located.effectiveClusterId(), cause.getMessage()),
+        cause);
+  }
+
+  private static boolean isWaiting(Node node) {
+    return node.committedMembership().membership().equals(Membership.NONE);
+  }
+
+  /// Joins a cluster that was out of reach at startup. Ends when the node has a cluster, or stops.
+  private void searchWhileWaiting(OrdinalStart start, Node node, StorageEngine storage) {
+    CountDownLatch stopped = new CountDownLatch(1);
+    node.beforeTermination(stopped::countDown);
+    try {
+      while (!stopped.await(SEARCH_PAUSE_SECONDS, TimeUnit.SECONDS) && isWaiting(node)) {
+        searchAndJoin(start, node, storage, stopped);
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void searchAndJoin(
+      OrdinalStart start, Node node, StorageEngine storage, CountDownLatch stopped) {
+    try (PeerSecurity security = PeerSecurity.of(config.tls())) {
+      List<String> seeds = start.seedsWhileWaiting(node.identity().clusterId());
+      if (!seeds.isEmpty() && stopped.getCount() > 0) {
+        var unused = join(through(seeds), config.self().address(), security, node, storage);
+      }
+    } catch (DEngineException failure) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=cannot-join node={0} detail=\"{1}\"",
+          String.valueOf(node.id()),
+          String.valueOf(failure.getMessage()).replace('"', '\''));
     }
   }
 
@@ -167,7 +237,7 @@ final class ClusterJoin {
   /// back only if an operator has added it again.
   private Map<Integer, String> rejoin(Join join, PeerSecurity security, Node node) {
     Map<Integer, String> members =
-        JoinClient.find(join.seeds(), security, machine, join.timeout()).members();
+        JoinClient.findBootstrapped(join.seeds(), security, machine, join.timeout()).members();
     if (!members.containsKey(node.id())) {
       throw new InvalidRequestException(
           "node "

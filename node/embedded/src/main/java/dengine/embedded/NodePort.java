@@ -6,6 +6,7 @@ import dengine.grpc.peer.MachineKind;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import dengine.machine.session.MachineName;
+import dengine.operations.OrdinalStart;
 import dengine.server.config.HostPort;
 import dengine.server.config.MemberPattern;
 import java.io.IOException;
@@ -42,7 +43,7 @@ record NodePort(GrpcTransport grpc, String listenAddress) {
     }
   }
 
-  /// Tells the transport where the other members are.
+  /// Tells the transport where this node and the other members are.
   ///
   /// @param mayHaveMoved whether the configured addresses are also tried if the log has others
   /// @return the configuration with the address that this node advertises
@@ -56,8 +57,19 @@ record NodePort(GrpcTransport grpc, String listenAddress) {
         }
       }
     }
-    pattern.ifPresent(all -> grpc.guessAddresses(id -> all.addressOf(id).toString()));
-    return advertise(config);
+    pattern.ifPresent(all -> addFallbacks(all, config.nodeId()));
+    EngineConfig advertised = advertise(config);
+    grpc.advertise(advertised.self().address());
+    return advertised;
+  }
+
+  /// After the pattern has changed, the members that joined later have moved too.
+  private void addFallbacks(MemberPattern pattern, int self) {
+    for (int id = 1; id <= OrdinalStart.lastAskedId(pattern); id++) {
+      if (id != self) {
+        grpc.fallback(id, pattern.addressOf(id).toString());
+      }
+    }
   }
 
   /// A node that knows only its listen address advertises the port that it really got, and a host

@@ -34,7 +34,7 @@ public record MemberPattern(String address, int initialSize, int firstOrdinal) {
   private static String parse(Object raw) throws InvalidValue {
     String text = ValueType.text(raw);
     String sample = text.replace(ORDINAL, "1");
-    if (sample.contains("{") || sample.contains("}")) {
+    if (sample.contains("{") || sample.contains("}") || sample.contains("$")) {
       throw new InvalidValue("the only placeholder is " + ORDINAL);
     }
     var unused = ValueTypes.address(1).parse(sample);
@@ -59,13 +59,13 @@ public record MemberPattern(String address, int initialSize, int firstOrdinal) {
 
   /// The id of the member with this host name; empty if the name is not a member's. Only the part
   /// before the first dot counts. It must match that part of the pattern, so that a random suffix
-  /// is not mistaken for an ordinal. If the ordinal is in another part, as in an IP address, the
+  /// is not mistaken for an ordinal. If the ordinal is in another part or in an IP address, the
   /// name only has to end in a number.
   OptionalInt idOf(String hostName) {
     String label = firstLabel(address.substring(0, address.lastIndexOf(':')));
     int at = label.indexOf(ORDINAL);
     String expected =
-        at < 0
+        at < 0 || label.startsWith("[")
             ? "(?:.*[^0-9])?0*" + NUMBER
             : Pattern.quote(label.substring(0, at))
                 + NUMBER

@@ -32,6 +32,9 @@ final class OrdinalSettings {
         values.rejectCombination(other, "follows from cluster.member_pattern; remove one of them");
       }
     }
+    if (values.isGiven(Settings.INITIAL_CLUSTER)) {
+      return; // a derived id would also be reported as missing from that list
+    }
     MemberPattern pattern =
         new MemberPattern(
             address.get(), values.get(Settings.INITIAL_SIZE), values.get(Settings.FIRST_ORDINAL));

@@ -85,6 +85,9 @@ public final class JoinClient {
     }
   }
 
+  /// A node that has data, and what it reports about its cluster.
+  public record Found(int node, Cluster cluster) {}
+
   private JoinClient(List<String> seeds, PeerSecurity security, Duration timeout) {
     this.security = security;
     if (seeds.isEmpty()) {
@@ -113,15 +116,33 @@ public final class JoinClient {
             (channel, longest) -> cluster(channel, status(channel, longest), machine, longest));
   }
 
+  /// Like [#find], but passes over seeds without data. Such a node only guesses its cluster's id
+  /// and members.
+  public static Cluster findBootstrapped(
+      List<String> seeds, PeerSecurity security, String machine, Duration timeout) {
+    return new JoinClient(seeds, security, timeout)
+        .retry(
+            "looking-for-cluster",
+            (channel, longest) -> {
+              StatusResponse status = status(channel, longest);
+              if (status.getLastIndex() == 0) {
+                throw Status.UNAVAILABLE
+                    .withDescription("node " + status.getId() + " has no data yet")
+                    .asRuntimeException();
+              }
+              return cluster(channel, status, machine, longest);
+            });
+  }
+
   /// Asks all addresses once, at the same time, for a cluster that has been bootstrapped.
   ///
-  /// @return the cluster of the first node that responds and has data
+  /// @return the first node in the list that responds and has data
   /// @throws InvalidRequestException if that cluster runs another kind of state machine
   /// @throws ClusterUnavailableException if a node responds, but denies this one access
-  public static Optional<Cluster> findExisting(
+  public static Optional<Found> findExisting(
       List<String> addresses, PeerSecurity security, String machine) {
     Executor threads = task -> Thread.ofPlatform().daemon().name("dengine-search").start(task);
-    List<CompletableFuture<Optional<Cluster>>> responses =
+    List<CompletableFuture<Optional<Found>>> responses =
         addresses.stream()
             .map(one -> CompletableFuture.supplyAsync(() -> probe(one, security, machine), threads))
             .toList();
@@ -132,7 +153,7 @@ public final class JoinClient {
     }
   }
 
-  private static Optional<Cluster> probe(String address, PeerSecurity security, String machine) {
+  private static Optional<Found> probe(String address, PeerSecurity security, String machine) {
     ManagedChannel channel = null;
     try {
       channel = connect(address, security, 0);
@@ -140,7 +161,7 @@ public final class JoinClient {
       StatusResponse status = status(channel, longest);
       return status.getLastIndex() == 0
           ? Optional.empty()
-          : Optional.of(cluster(channel, status, machine, longest));
+          : Optional.of(new Found(status.getId(), cluster(channel, status, machine, longest)));
     } catch (StatusRuntimeException failure) {
       Status.Code code = failure.getStatus().getCode();
       if (code == Status.Code.PERMISSION_DENIED || code == Status.Code.UNAUTHENTICATED) {

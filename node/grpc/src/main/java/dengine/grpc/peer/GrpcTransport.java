@@ -39,7 +39,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +74,7 @@ public final class GrpcTransport implements Transport {
   private final Map<Integer, String> fallbacks = new ConcurrentHashMap<>();
   private final PeerLinks peerLinks = new PeerLinks(this::link);
   private final List<Supplier<StatusResponse>> statusParts = new CopyOnWriteArrayList<>();
-  private volatile @Nullable IntFunction<String> guesses;
+  private volatile String advertised = "";
   private volatile boolean sharesThread;
   private final DialledChannels dialled = new DialledChannels();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -92,6 +91,7 @@ public final class GrpcTransport implements Transport {
     this.options = options;
     this.security = security;
     this.peerService = new PeerService(options, security, log, this::arrived, this::exempt);
+    peerService.whenPeerLeaves(peerLinks::endTemporary);
     this.loops =
         new NioEventLoopGroup(
             threads, new DefaultThreadFactory("dengine-" + options.nodeId() + "-net", true));
@@ -269,12 +269,12 @@ public final class GrpcTransport implements Transport {
     fallbacks.put(id, address);
   }
 
-  /// Sets how to find a peer that is in none of the configurations that this node knows. A node
-  /// that was down while the cluster grew can then respond to a leader that joined meanwhile.
+  /// Sets the address that this node tells the peers it connects to, so that they can respond even
+  /// if their configuration is outdated. Call it before [#start].
   ///
-  /// @param addresses returns `host:port` for a node id
-  public void guessAddresses(IntFunction<String> addresses) {
-    guesses = addresses;
+  /// @param address `host:port`
+  public void advertise(String address) {
+    advertised = address;
   }
 
   /// The address at which a peer is currently connected, if it is.
@@ -356,9 +356,18 @@ public final class GrpcTransport implements Transport {
     Handshake handshake = Handshake.to(id, options);
     Connection.Factory factory =
         (target, failures, owner) ->
-            new PeerConnection(target, security.tls(failures), handshake, options, loop, owner);
+            new PeerConnection(
+                target, security.tls(failures), handshake, advertised, options, loop, owner);
     return new PeerLink(
-        id, address, () -> fallbacks.get(id), options, loop, factory, messages, log);
+        id, address, () -> secondAddress(id, address.get()), options, loop, factory, messages, log);
+  }
+
+  /// A leader may have moved while this node was down. Only a leader's word counts against the
+  /// configuration, because a majority reaches it there. Any other sender may be a stray copy of a
+  /// member.
+  private @Nullable String secondAddress(int id, @Nullable String first) {
+    String announced = peerService.addressOf(id, true);
+    return announced == null || announced.equals(first) ? fallbacks.get(id) : announced;
   }
 
   private void exempt(SocketAddress peer) {
@@ -394,11 +403,16 @@ public final class GrpcTransport implements Transport {
     }
   }
 
+  /// The peer is in no configuration that this node knows. If it has said where it listens, later
+  /// messages go there.
   private void dropped(int to) {
     missingAddresses.dropped(to);
-    IntFunction<String> addresses = guesses;
-    if (addresses != null && to >= 1 && to != options.nodeId()) {
-      peer(to, addresses.apply(to));
+    String announced = peerService.addressOf(to, false);
+    if (announced != null) {
+      peerLinks.setTemporary(to, announced);
+      if (peerService.addressOf(to, false) == null) {
+        peerLinks.endTemporary(to); // it has left in the meantime
+      }
     }
   }
 

@@ -27,6 +27,7 @@ final class PeerConnection implements Connection {
   private final String address;
   private final @Nullable SslContext tls;
   private final Handshake handshake;
+  private final String ownAddress;
   private final TransportOptions options;
   private final EventLoop loop;
   private final Owner owner;
@@ -41,16 +42,19 @@ final class PeerConnection implements Connection {
   private long checkedAt;
 
   /// @param tls null for a plaintext connection
+  /// @param ownAddress where this node listens; empty to say nothing
   PeerConnection(
       String address,
       @Nullable SslContext tls,
       Handshake handshake,
+      String ownAddress,
       TransportOptions options,
       EventLoop loop,
       Owner owner) {
     this.address = address;
     this.tls = tls;
     this.handshake = handshake;
+    this.ownAddress = ownAddress;
     this.options = options;
     this.loop = loop;
     this.owner = owner;
@@ -194,6 +198,9 @@ final class PeerConnection implements Connection {
                         + " slower than the framed protocol; the peer runs an earlier release or is"
                         + " behind an HTTP/2 proxy\"",
                     address);
+              }
+              if (!ownAddress.isEmpty()) {
+                send(AddressNotice.packet(ownAddress));
               }
               checkAlive(); // the first echo says that the peer runs this release
               owner.ready(PeerConnection.this);

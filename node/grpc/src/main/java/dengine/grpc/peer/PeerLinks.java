@@ -1,6 +1,7 @@
 package dengine.grpc.peer;
 
 import dengine.engine.spi.Transport.Receiver;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Supplier;
@@ -20,6 +21,7 @@ final class PeerLinks {
   private final Factory factory;
   private final ConcurrentMap<Integer, String> addresses = new ConcurrentHashMap<>();
   private final ConcurrentMap<Integer, PeerLink> links = new ConcurrentHashMap<>();
+  private final Set<Integer> temporary = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Receiver receiver;
   private volatile boolean closed;
 
@@ -29,7 +31,29 @@ final class PeerLinks {
 
   /// Sets the address of a peer, or changes it.
   void setAddress(int id, String address) {
-    connect(id, () -> addresses.put(id, address));
+    connect(
+        id,
+        () -> {
+          temporary.remove(id);
+          addresses.put(id, address);
+        });
+  }
+
+  /// Sets the address of a peer that has none, until [#endTemporary] or [#setAddress].
+  void setTemporary(int id, String address) {
+    connect(
+        id,
+        () -> {
+          if (addresses.putIfAbsent(id, address) == null) {
+            temporary.add(id);
+          }
+        });
+  }
+
+  /// Forgets a peer if its address is temporary. Nothing else would stop the attempts to reconnect
+  /// to a node that is not a member.
+  void endTemporary(int id) {
+    links.compute(id, (unused, current) -> temporary.contains(id) ? drop(id, current) : current);
   }
 
   /// Connects to all known peers, and from now on to each peer that becomes known.
@@ -40,15 +64,16 @@ final class PeerLinks {
 
   /// Forgets a peer and closes its connection. The peer may become known again later.
   void forget(int id) {
-    links.compute(
-        id,
-        (unused, current) -> {
-          addresses.remove(id);
-          if (current != null) {
-            current.close();
-          }
-          return null;
-        });
+    links.compute(id, (unused, current) -> drop(id, current));
+  }
+
+  private @Nullable PeerLink drop(int id, @Nullable PeerLink link) {
+    temporary.remove(id);
+    addresses.remove(id);
+    if (link != null) {
+      link.close();
+    }
+    return null;
   }
 
   /// Creates or updates the link of one peer. `compute` serializes calls for the same peer:

@@ -36,6 +36,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
   private final Set<Incoming> open = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Receiver receiver;
   private volatile Supplier<Capacity> capacity = () -> Capacity.UNLIMITED;
+  private volatile IntConsumer peerLeft = unused -> {};
   private volatile boolean closed;
 
   /// @param peerArrived receives the id of each peer whose connection was accepted
@@ -62,6 +63,24 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
   /// Sets what peers are told with each echo.
   void announce(Supplier<Capacity> own) {
     capacity = own;
+  }
+
+  /// Sets what receives the id of each peer whose connection has ended.
+  void whenPeerLeaves(IntConsumer callback) {
+    peerLeft = callback;
+  }
+
+  /// Where a peer that is connected has said that it listens; null if it has not.
+  ///
+  /// @param ifLeader whether only a connection that has carried a heartbeat counts
+  @Nullable String addressOf(int peer, boolean ifLeader) {
+    for (Incoming incoming : open) {
+      String address = incoming.address;
+      if (incoming.from == peer && address != null && (incoming.hasLed || !ifLeader)) {
+        return address;
+      }
+    }
+    return null;
   }
 
   void start(Receiver messages) {
@@ -132,6 +151,8 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
     private final ServerCall<byte[], byte[]> call;
     private final int from;
     private final Receiver messages;
+    private volatile @Nullable String address;
+    private volatile boolean hasLed;
     private boolean ended;
 
     Incoming(ServerCall<byte[], byte[]> call, int from, Receiver messages) {
@@ -152,7 +173,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
     synchronized void end(Status status) {
       if (!ended) {
         ended = true;
-        open.remove(this);
+        leave();
         call.close(status, new Metadata());
       }
     }
@@ -176,6 +197,13 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
       }
       boolean echo = PeerCodec.asksForEcho(packet);
       for (Message message : received) {
+        if (AddressNotice.isCarriedBy(message)) {
+          address = AddressNotice.read(message);
+          continue;
+        }
+        if (!hasLed && message instanceof Message.Heartbeat) {
+          hasLed = true;
+        }
         messages.received(from, message);
       }
       next(echo);
@@ -199,7 +227,13 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
     @Override
     public synchronized void onCancel() {
       ended = true;
-      open.remove(this);
+      leave();
+    }
+
+    private void leave() {
+      if (open.remove(this)) {
+        peerLeft.accept(from);
+      }
     }
   }
 }

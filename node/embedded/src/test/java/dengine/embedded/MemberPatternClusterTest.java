@@ -1,0 +1,224 @@
+package dengine.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.api.ClusterUnavailableException;
+import dengine.api.InvalidRequestException;
+import dengine.fixtures.TestPorts;
+import dengine.server.config.ServerConfig;
+import dengine.server.config.ServerConfigBuilder;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Nodes whose settings differ only in the host name and the data directory.
+@Tag("slow")
+@DisabledOnOs(value = OS.MAC, disabledReason = "its only loopback address is 127.0.0.1")
+final class MemberPatternClusterTest {
+
+  private final int port = TestPorts.port();
+  private final RestartableNodes nodes = new RestartableNodes();
+  private final int[] disks = new int[6];
+  private final Map<String, String> settings =
+      new HashMap<>(
+          Map.of(
+              "cluster.member_pattern", "127.0.0.{ordinal}:" + port,
+              "cluster.first_ordinal", "1",
+              "raft.election.election_timeout_min", "1s"));
+
+  @TempDir Path directory;
+
+  @AfterEach
+  void stop() {
+    nodes.stopAll();
+  }
+
+  @Test
+  void aHigherOrdinalThatStartsFirstWaitsForTheBootstrap() {
+    var fourth = CompletableFuture.runAsync(() -> start(4), task -> new Thread(task).start());
+
+    start(3, 2, 1);
+    fourth.join();
+    start(5);
+
+    nodes.awaitVoters(5);
+    nodes.write("key");
+    nodes.awaitKey(1, "key");
+  }
+
+  @Test
+  void theClusterHasTheSameIdAsWithAListOfItsMembers() {
+    List<MemberAddress> listed =
+        IntStream.rangeClosed(1, 3)
+            .mapToObj(id -> MemberAddress.voter(id, "127.0.0." + id + ":" + port))
+            .toList();
+
+    start(2);
+
+    assertThat(clusterId(2)).isEqualTo(EngineConfig.of(2, listed, directory).effectiveClusterId());
+  }
+
+  @Test
+  void aWipedInitialMemberReturnsWhileALaterOneLeads() {
+    startFive();
+    nodes.makeLeader(4);
+
+    wipe(1);
+    start(1);
+
+    nodes.awaitVoters(5);
+    nodes.awaitKey(1, "key");
+  }
+
+  @Test
+  void aWipedInitialMemberThatStartsBeforeAllOthersReturns() {
+    startFive();
+    nodes.stop(2, 3, 4, 5);
+
+    wipe(1);
+    start(1, 3, 4, 5);
+    nodes.makeLeader(4);
+    start(2);
+
+    nodes.awaitVoters(5);
+    nodes.awaitKey(1, "key");
+  }
+
+  @Test
+  void wipedInitialMembersFormNoSecondClusterWhileLaterOnesHaveData() {
+    startFive();
+    wipe(1, 2, 3);
+    settings.put("cluster.join_timeout", "2s");
+
+    for (int id : List.of(1, 2, 3)) {
+      assertThatThrownBy(() -> start(id))
+          .isInstanceOf(ClusterUnavailableException.class)
+          .hasMessageContaining("node " + id + " has no data, and does not bootstrap a second")
+          .hasMessageContaining("dengine recover");
+    }
+  }
+
+  @Test
+  void raisingTheInitialSizeGrowsTheExistingCluster() {
+    start(1, 2, 3);
+    nodes.write("key");
+    settings.put("cluster.initial_size", "5");
+
+    start(4, 5);
+    nodes.awaitVoters(5);
+    wipe(2);
+    start(2);
+
+    nodes.awaitVoters(5);
+    nodes.awaitKey(2, "key");
+  }
+
+  @Test
+  void newInitialMembersJoinAClusterThatWasDownWhenTheyStarted() {
+    start(1, 2, 3);
+    nodes.write("key");
+    nodes.stop(1, 2, 3);
+    settings.put("cluster.initial_size", "5");
+
+    start(5, 4, 3, 2, 1);
+
+    nodes.awaitVoters(5);
+    nodes.awaitKey(5, "key");
+  }
+
+  @Test
+  void aTypoInThePatternCanBeCorrectedBeforeTheBootstrap() {
+    String correct =
+        settings.put("cluster.member_pattern", "127.0.0.{ordinal}:" + TestPorts.port());
+    for (int id = 1; id <= 3; id++) {
+      start(id);
+      nodes.stop(id);
+    }
+    settings.put("cluster.member_pattern", correct);
+
+    start(1, 2, 3);
+
+    nodes.write("key");
+  }
+
+  @Test
+  void aGrownClusterServesAfterItsPatternHasChanged() {
+    startFive();
+    nodes.stop(1, 2, 3, 4, 5);
+    settings.put("cluster.member_pattern", "127.0.0.{ordinal}:" + TestPorts.port());
+
+    start(1, 2, 3, 4, 5);
+
+    nodes.write("moved");
+    IntStream.rangeClosed(1, 5).forEach(id -> nodes.awaitKey(id, "moved"));
+  }
+
+  @Test
+  void aNewDiskTakesTheIdOfTheClusterThatItFinds() {
+    settings.put("cluster.cluster_id", "abc");
+    start(1, 2, 3);
+    nodes.write("key");
+    nodes.awaitKey(2, "key");
+    settings.remove("cluster.cluster_id");
+
+    wipe(3);
+    start(3);
+
+    assertThat(clusterId(3)).isEqualTo(0xabc);
+    nodes.awaitVoters(3);
+  }
+
+  @Test
+  void aDiskThatWasSetUpForAnotherClusterIdIsReported() {
+    start(3);
+    nodes.stop(3);
+    disks[3]++;
+    settings.put("cluster.cluster_id", "abc");
+    start(1, 2, 3);
+    nodes.write("key");
+    nodes.stop(3);
+    disks[3]--;
+    settings.remove("cluster.cluster_id");
+
+    assertThatThrownBy(() -> start(3))
+        .isInstanceOf(InvalidRequestException.class)
+        .hasMessageContaining("set cluster.cluster_id = \"abc\" and start node 3 with an empty");
+  }
+
+  private void startFive() {
+    start(1, 2, 3, 4, 5);
+    nodes.awaitVoters(5);
+    nodes.write("key");
+  }
+
+  private void start(int... ids) {
+    for (int id : ids) {
+      ServerConfigBuilder config =
+          ServerConfig.builder()
+              .environment(Map.of("HOSTNAME", "app-" + id))
+              .set("cluster.db_root_dir", directory.resolve(id + "-" + disks[id]).toString());
+      settings.forEach(config::set);
+      nodes.add(EmbeddedEngine.builder(config.build()).start());
+    }
+  }
+
+  /// Stops the nodes, and gives them new data directories.
+  private void wipe(int... ids) {
+    nodes.stop(ids);
+    IntStream.of(ids).forEach(id -> disks[id]++);
+  }
+
+  private long clusterId(int id) {
+    return nodes.get(id).node().identity().clusterId();
+  }
+}
