@@ -1,0 +1,155 @@
+package dengine.testkit.simulation;
+
+import static dengine.testkit.simulation.OrdinalCluster.IDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.fixtures.TestSeed;
+import dengine.testkit.simulation.OrdinalCluster.Bug;
+import dengine.testkit.simulation.machine.SimulatedMachine;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/// Simulates five nodes with one member pattern, from the bootstrap to the loss of all initial
+/// disks (rule M12). All times are simulated, and in milliseconds.
+final class OrdinalSimulationTest {
+
+  private static final int SEEDS = Integer.getInteger("ordinal.seeds", 100);
+  private static final int FAULTS = 40;
+
+  private final Set<String> seen = new TreeSet<>();
+
+  @Test
+  void fiveNodesFormOneCluster() {
+    simulate(3, Bug.NONE);
+  }
+
+  @Test
+  @Tag("slow")
+  void fiveNodesFormOneClusterWithManySeeds() {
+    simulate(SEEDS, Bug.NONE);
+
+    assertThat(seen)
+        .contains(
+            "wiped before the first write",
+            "wiped before all vote",
+            "an initial member joins",
+            "a cluster is found late",
+            "crash in recovery");
+  }
+
+  @Test
+  @Tag("slow")
+  void aBootstrapWithoutASearchIsFound() {
+    assertThatThrownBy(() -> simulate(100, Bug.NO_SEARCH, false))
+        .rootCause()
+        .hasMessageContaining("a second cluster accepts writes");
+  }
+
+  @Test
+  @Tag("slow")
+  void aNodeThatSearchesOnlyOnceIsFound() {
+    assertThatThrownBy(() -> simulate(300, Bug.ONE_SEARCH))
+        .rootCause()
+        .hasMessageContaining("it never happens that all five vote");
+  }
+
+  private void simulate(int seeds, Bug bug) {
+    simulate(seeds, bug, true);
+  }
+
+  private void simulate(int seeds, Bug bug, boolean withFaults) {
+    for (long seed = TestSeed.get(); seed < TestSeed.get() + seeds; seed++) {
+      try {
+        var cluster = new OrdinalCluster(seed, bug);
+        if (withFaults) {
+          startUnderFaults(cluster);
+        }
+        settle(cluster);
+        seen.addAll(cluster.simulated.coverage().counts().keySet());
+        loseAllInitialDisks(cluster);
+      } catch (AssertionError | RuntimeException failure) {
+        throw new AssertionError("-Dseed=" + seed, failure);
+      }
+    }
+  }
+
+  /// The nodes start in any order. In half of the runs, the initial size is raised at some point.
+  private void startUnderFaults(OrdinalCluster cluster) {
+    Random random = cluster.random;
+    boolean raises = random.nextBoolean();
+    int longestPause = 20 + random.nextInt(300);
+    List<Integer> order = new ArrayList<>(IDS);
+    Collections.shuffle(order, random);
+    int lateUntil = random.nextInt(2 * FAULTS);
+    for (int step = 0; step < FAULTS; step++) {
+      for (int id : order) {
+        if (random.nextBoolean() && (id <= 3 || step >= lateUntil || lateUntil % 2 == 0)) {
+          cluster.machine(id).start();
+        }
+      }
+      cluster.run(random.nextInt(longestPause));
+      injectFault(cluster, cluster.simulated.anyone(random));
+      if (raises && cluster.isServed()) {
+        cluster.initialSize = 5;
+      }
+    }
+  }
+
+  private void injectFault(OrdinalCluster cluster, SimulatedMachine machine) {
+    Random random = cluster.random;
+    switch (random.nextInt(10)) {
+      case 0, 1 -> machine.crash();
+      case 2 -> machine.disk().crashAt(random.nextInt(10));
+      case 3 -> cluster.partition(IDS.stream().filter(id -> random.nextInt(3) == 0).toList());
+      case 4 -> {
+        if (cluster.mayWipe()) {
+          if (machine.isUp() && !cluster.allVote()) {
+            seen.add(cluster.isServed() ? "wiped before all vote" : "wiped before the first write");
+          }
+          cluster.wipe(machine.id());
+        }
+      }
+      case 5, 6 -> cluster.partition(List.of());
+      default -> {}
+    }
+  }
+
+  private static void settle(OrdinalCluster cluster) {
+    cluster.healAndStartAll();
+    cluster.await("all five vote", cluster::allVote);
+    long before = cluster.successes();
+    cluster.await("a write is acknowledged", () -> cluster.successes() > before);
+    cluster.awaitAcknowledgedWrites(IDS);
+  }
+
+  /// Only one of the initial members reaches nodes 4 and 5 when it starts. Then they are cut off.
+  private static void loseAllInitialDisks(OrdinalCluster cluster) {
+    Random random = cluster.random;
+    List<Integer> initial = new ArrayList<>(List.of(1, 2, 3));
+    Collections.shuffle(initial, random);
+    cluster.initialSize = 3;
+    initial.forEach(cluster::wipe);
+    cluster.simulated.checker().forgetElections(); // a second cluster must show in its writes
+    cluster.partition(initial.subList(1, 3));
+    for (int id : initial) {
+      cluster.machine(id).start();
+      cluster.run(random.nextInt(30));
+    }
+    cluster.partition(initial);
+    cluster.run(1000);
+    cluster.partition(List.of());
+    for (int id : initial) {
+      cluster.machine(id).crash();
+      cluster.machine(id).start();
+      cluster.run(random.nextInt(300));
+    }
+    cluster.run(500);
+  }
+}
