@@ -93,26 +93,17 @@ spec:
             matchLabels: { app.kubernetes.io/name: dengine }
       containers:
         - name: dengine
-          image: registry.example/dengine:0.1.0
-          # The first three pods bootstrap the cluster, and any others join it. The script needs no change when you scale,
-          # or when a member gets a new volume: the cluster detects the empty disk and brings it up to date.
-          command: [/bin/sh, -euc]
-          args:
-            - |
-              id=${POD_NAME##*-}
-              domain=dengine-nodes.$NAMESPACE.svc:9081
-              if [ "$id" -le 3 ]; then
-                set -- --initial-cluster "1=dengine-1.$domain,2=dengine-2.$domain,3=dengine-3.$domain"
-              else
-                set -- --initial-cluster "$id=$POD_NAME.$domain" \
-                  --set "cluster.join=dengine-1.$domain,dengine-2.$domain,dengine-3.$domain"
-              fi
-              exec dengine server --node-id "$id" "$@"
+          image: registry.example/dengine:0.4.0
           env:
-            - name: POD_NAME
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # Each pod takes its node id from its host name. The first three bootstrap the cluster, and any others join it.
+            # Nothing here changes when you scale, or when a member gets a new volume: the cluster detects the empty disk
+            # and brings it up to date.
+            - name: DENGINE__CLUSTER__MEMBER_PATTERN
+              value: "dengine-{ordinal}.dengine-nodes.$(NAMESPACE).svc:9081"
+            - name: DENGINE__CLUSTER__FIRST_ORDINAL
+              value: "1"
             # The heap size is derived from the memory limit. By default, keys and values may use 40% of the heap.
             - name: DENGINE_OPTS
               value: -XX:MaxRAMPercentage=60

@@ -3,7 +3,6 @@ package dengine.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.cli.context.CommandContext;
-import dengine.fixtures.process.Launcher;
 import dengine.server.config.ClusterMember;
 import dengine.server.config.HostPort;
 import dengine.server.config.ServerConfig;
@@ -22,9 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -39,8 +36,6 @@ final class ContainersTest {
   private static final String IN_IMAGE = "/opt/dengine/deploy/";
 
   private final Map<String, String> image = instructions();
-
-  @TempDir Path scratch;
 
   @Test
   void theImageStartsANodeWithItsDataOnTheVolumeAndThePortsThatItTells() {
@@ -92,15 +87,16 @@ final class ContainersTest {
   }
 
   @Test
-  @Tag("slow")
-  void theFirstThreePodsFoundAClusterAndAllOthersJoinIt() throws Exception {
+  void theFirstThreePodsFoundAClusterAndAllOthersJoinIt() {
+    assertThat(container()).doesNotContainKeys("command", "args");
+    // The id of existing clusters is derived from these addresses.
     List<String> initialMembers =
         IntStream.rangeClosed(1, 3)
             .mapToObj(id -> "dengine-" + id + ".dengine-nodes.here.svc:9081")
             .toList();
 
     for (int id = 1; id <= 5; id++) {
-      ServerConfig node = configuration(commandOfPod(id), variablesOfPod(id));
+      ServerConfig node = configuration(List.of("server"), variablesOfPod(id));
 
       assertThat(node.nodeId()).isEqualTo(id);
       assertThat(addressOf(id, node)).hasToString("dengine-" + id + ".dengine-nodes.here.svc:9081");
@@ -111,7 +107,10 @@ final class ContainersTest {
         assertThat(node.join()).isNull();
       } else {
         assertThat(node.members()).hasSize(1);
-        assertThat(node.join().seeds()).extracting(HostPort::toString).isEqualTo(initialMembers);
+        assertThat(node.join().seeds())
+            .extracting(HostPort::toString)
+            .hasSize(id - 1)
+            .containsAll(initialMembers);
       }
     }
   }
@@ -229,35 +228,23 @@ final class ContainersTest {
     assertThat(Path.of("../../docs/monitoring.md")).content().contains("| `" + path + "` |");
   }
 
-  /// What the shell in a pod starts: a command in place of `dengine` tells its arguments.
-  private List<String> commandOfPod(int id) throws IOException {
-    Path dengine = scratch.resolve("dengine");
-    Files.writeString(dengine, "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
-    assertThat(dengine.toFile().setExecutable(true)).isTrue();
-    List<String> command =
-        Stream.concat(list(container(), "command").stream(), list(container(), "args").stream())
-            .map(Object::toString)
-            .toList();
-    return Launcher.program(command)
-        .environment(variablesOfPod(id))
-        .environment("PATH", scratch + ":" + System.getenv("PATH"))
-        .run()
-        .requireSuccess()
-        .lines();
-  }
-
+  /// Kubernetes sets `HOSTNAME`, and replaces `$(NAME)` with a variable that is defined earlier.
   private static Map<String, String> variablesOfPod(int id) {
-    Map<String, String> fields =
-        Map.of("metadata.name", "dengine-" + id, "metadata.namespace", "here");
-    return list(container(), "env").stream()
-        .map(ContainersTest::map)
-        .collect(
-            Collectors.toMap(
-                variable -> variable.get("name").toString(),
-                variable ->
-                    variable.containsKey("value")
-                        ? variable.get("value").toString()
-                        : fields.get(find(variable, "fieldPath").getFirst().toString())));
+    Map<String, String> fields = Map.of("metadata.namespace", "here");
+    Map<String, String> variables = new HashMap<>();
+    for (Object entry : list(container(), "env")) {
+      Map<String, Object> variable = map(entry);
+      String value =
+          variable.containsKey("value")
+              ? (String) variable.get("value")
+              : fields.get(find(variable, "fieldPath").getFirst().toString());
+      for (Map.Entry<String, String> earlier : variables.entrySet()) {
+        value = value.replace("$(" + earlier.getKey() + ")", earlier.getValue());
+      }
+      variables.put(variable.get("name").toString(), value);
+    }
+    variables.put("HOSTNAME", "dengine-" + id);
+    return variables;
   }
 
   private static Map<String, Object> container() {
