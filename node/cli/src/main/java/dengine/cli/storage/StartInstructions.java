@@ -26,6 +26,7 @@ final class StartInstructions {
       "The node's configuration file, for the start command that is printed. Default:"
           + " $DENGINE_CONFIG or $CONFIG_PATH, if one is set.";
 
+  private static final String NODE_ID = "cluster.node_id";
   private static final String DATA = "cluster.db_root_dir";
   private static final String LISTEN = "cluster.listen_address";
 
@@ -53,28 +54,33 @@ final class StartInstructions {
     int nodeId = founding.owner().nodeId();
     require("--dir", DATA, directory.toString());
     required.put(DATA, directory.toAbsolutePath().toString()); // for a service
-    require("--node-id", "cluster.node_id", Integer.toString(nodeId));
-    require("--initial-cluster", "cluster.initial_cluster", LogCommand.text(founding.members()));
-    require("--set", "cluster.cluster_id", Long.toHexString(founding.owner().clusterId()));
-    for (String setting : settings) {
-      String[] parts = setting.split("=", 2);
-      require("--set", parts[0], parts[1]);
-    }
+    require("--node-id", NODE_ID, Integer.toString(nodeId));
     String address = founding.members().member(nodeId).address();
     Optional<Path> file =
         Optional.ofNullable(config)
             .map(InputFiles.of(context)::expand)
             .or(() -> fileNamedIn(context.environment()));
-    boolean listens = false;
+    boolean followsPattern = followsPattern(file, nodeId, address);
+    if (followsPattern) {
+      required.remove(NODE_ID); // the members share one configuration
+    } else {
+      require("--initial-cluster", "cluster.initial_cluster", LogCommand.text(founding.members()));
+    }
+    require("--set", "cluster.cluster_id", Long.toHexString(founding.owner().clusterId()));
+    for (String setting : settings) {
+      String[] parts = setting.split("=", 2);
+      require("--set", parts[0], parts[1]);
+    }
+    boolean listens = followsPattern;
     try {
-      ServerConfig configured = load(file);
+      ServerConfig configured = load(file, nodeId);
       HostPort member = HostPort.parse(address);
       otherNode =
           replaces(configured, member) || isConfiguredAddress(file, nodeId, member)
               ? null
               : configured;
       if (file.isPresent()) {
-        listens = listensAt(configured, member);
+        listens = followsPattern || listensAt(configured, member);
         arguments.addAll(1, List.of("--config", file.get().toString()));
         hasFile = true;
       }
@@ -132,8 +138,8 @@ final class StartInstructions {
   }
 
   /// The configuration with the new cluster's members, but with its own data directory.
-  private ServerConfig load(Optional<Path> file) {
-    ServerConfigBuilder builder = builder(file);
+  private ServerConfig load(Optional<Path> file, int nodeId) {
+    ServerConfigBuilder builder = builder(file).set(NODE_ID, Integer.toString(nodeId));
     Map<String, String> overrides = new LinkedHashMap<>(required);
     overrides.remove(DATA);
     overrides.forEach(builder::set);
@@ -146,15 +152,25 @@ final class StartInstructions {
     return builder;
   }
 
+  /// Whether `cluster.member_pattern` gives the node its address in the new cluster.
+  private boolean followsPattern(Optional<Path> file, int nodeId, String address) {
+    try {
+      return builder(file)
+          .set(NODE_ID, Integer.toString(nodeId))
+          .build()
+          .memberPattern()
+          .filter(pattern -> pattern.addressOf(nodeId).toString().equals(address))
+          .isPresent();
+    } catch (ConfigException reportedLater) {
+      return false;
+    }
+  }
+
   /// A node at a production address cannot run alongside production, so it is not a drill.
   private boolean isConfiguredAddress(Optional<Path> file, int nodeId, HostPort address) {
     try {
       return !isLoopback(address)
-          && builder(file)
-              .set("cluster.node_id", Integer.toString(nodeId))
-              .build()
-              .members()
-              .stream()
+          && builder(file).set(NODE_ID, Integer.toString(nodeId)).build().members().stream()
               .anyMatch(member -> member.address().equals(address));
     } catch (ConfigException notAMember) {
       return false;

@@ -163,6 +163,33 @@ final class FileCommandsTest {
   }
 
   @Test
+  void aNodeOfAMemberPatternKeepsItsSharedConfiguration() throws IOException {
+    String settings =
+        "cluster.member_pattern = '127.0.0.{ordinal}:9081'\ncluster.first_ordinal = 1";
+    shell.environment.put(
+        "DENGINE_CONFIG", Files.writeString(tempDir.resolve("shared.toml"), settings).toString());
+
+    assertThat(restore(tempDir.resolve("new"))).isZero();
+
+    assertThat(shell.out).contains("--config").doesNotContain("--initial-cluster", "--listen");
+    assertThat(shell.err)
+        .contains("cluster.cluster_id=c0ffee")
+        .doesNotContain("node_id", "warning");
+  }
+
+  @Test
+  void aDrillOverridesTheMemberPatternOfProduction() throws IOException {
+    String settings = "cluster.member_pattern = 'app-{ordinal}.invalid:9081'";
+    shell.environment.put(
+        "DENGINE_CONFIG", Files.writeString(tempDir.resolve("shared.toml"), settings).toString());
+
+    assertThat(restore(tempDir.resolve("new"))).isZero();
+
+    assertThat(shell.out).contains("--config", "--initial-cluster");
+    assertThat(shell.err).doesNotContain("ignoring the configuration");
+  }
+
+  @Test
   void theStartCommandKeepsTheConfigurationFile() throws IOException {
     Path file = tempDir.resolve("my node.toml");
     Files.writeString(file, "cluster.listen_address = '0.0.0.0:9081'");

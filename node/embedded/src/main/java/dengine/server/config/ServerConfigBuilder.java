@@ -102,6 +102,10 @@ public final class ServerConfigBuilder {
   public ServerConfig build() {
     Map<String, RawValue> given = new HashMap<>(file);
     given.putAll(environment);
+    if (program.containsKey(Settings.INITIAL_CLUSTER.key())) {
+      // Such as on the command line of a restore drill, which borrows the production file.
+      given.remove(Settings.MEMBER_PATTERN.key());
+    }
     given.putAll(program);
     ResolvedSettings values = new ResolvedSettings(given, problems);
     OrdinalSettings.derive(values, hostName.isBlank() ? null : hostName.strip());
