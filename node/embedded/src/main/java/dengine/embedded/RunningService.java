@@ -28,7 +28,7 @@ record RunningService<S, E>(
   /// @throws RejectedException if the service does not know the command, or is full
   ServiceEntry entry(Object command, CallerTable.@Nullable Ticket ticket) {
     types.requireCommand(Objects.requireNonNull(command, "command"));
-    activity.requireSpace();
+    activity.requireSpace(command);
     return new ServiceEntry.Call(replica.node().clock().wallMillis(), ticket, command);
   }
 

@@ -25,7 +25,7 @@ final class ServiceMeters {
     state.gauge(
         "dengine.service.feed.size",
         Meters.BYTES,
-        "memory of the events in the feed; above 16 MiB, a consumer is behind and commands are"
+        "memory of the events in the feed; above 32 MiB, a consumer is behind and commands are"
             + " rejected",
         ServiceSummary::feedBytes);
     state.gauge(

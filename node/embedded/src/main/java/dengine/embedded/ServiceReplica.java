@@ -171,7 +171,8 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   /// [Event#number]. A new consumer begins with the oldest event in the feed.
   ///
   /// If the action throws, it gets the same event again after a pause. Its events are never
-  /// dropped: once it is 16 MiB behind, the service rejects commands.
+  /// dropped: once it is 32 MiB behind, the service rejects commands, except for those that the
+  /// action itself submits.
   ///
   /// @param name 1 to 100 letters, digits, dots, hyphens or underscores
   /// @throws IllegalArgumentException if this node already has a consumer with this name
@@ -179,8 +180,8 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
     service.worker().consume(name, receiver(action));
   }
 
-  /// Makes the cluster forget a consumer, and stop keeping events for it. Any other node that still
-  /// calls [#consume] with this name adds it again.
+  /// Makes the cluster forget a consumer, and stop keeping events for it. A leader that still
+  /// runs it adds it again, so first remove the call of [#consume] from every node.
   public void removeConsumer(String name) {
     service.worker().stopConsumer(name);
     var unused = replica.submit(new ServiceEntry.RemoveConsumer(name));

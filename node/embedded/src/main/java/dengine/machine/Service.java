@@ -3,13 +3,17 @@ package dengine.machine;
 import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.jetbrains.annotations.ApiStatus;
@@ -28,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The state is an ordinary object that needs no locks. Its fields are saved as JSON, and so are
 /// commands, results, timers and events; [Codec#json] lists the supported types. The functions must
-/// be deterministic, and must not return a mutable part of the state.
+/// be deterministic, and must not return a mutable part of the state. Where order matters, use
+/// lists and linked or sorted collections: the order of a `HashMap` may change with a restart.
 ///
 /// A service is immutable: each method returns a new one.
 ///
@@ -65,6 +70,7 @@ public final class Service<S, E> {
     public final Map<Class<?>, BiFunction<S, Object, @Nullable Object>> queries =
         new LinkedHashMap<>();
     public final Map<Class<?>, Integer> since = new LinkedHashMap<>();
+    public final List<ToIntFunction<Object>> requirements = new ArrayList<>();
     public int version = 1;
     public long maxTimerBytes = 64L << 20;
     public @Nullable Codec<S> stateCodec;
@@ -83,6 +89,7 @@ public final class Service<S, E> {
       copy.timers.putAll(timers);
       copy.queries.putAll(queries);
       copy.since.putAll(since);
+      copy.requirements.addAll(requirements);
       copy.version = version;
       copy.maxTimerBytes = maxTimerBytes;
       copy.stateCodec = stateCodec;
@@ -136,7 +143,8 @@ public final class Service<S, E> {
                 }));
   }
 
-  /// Adds a kind of timer for [Context#schedule]. Callers cannot submit it.
+  /// Adds a kind of timer for [Context#schedule]. Callers cannot submit it. If the action throws,
+  /// that is logged as a bug, and the timer does not fire again.
   public <T extends Record> Service<S, E> timer(Class<T> type, Action<S, T, E> action) {
     return with(
         next ->
@@ -173,6 +181,23 @@ public final class Service<S, E> {
         });
   }
 
+  /// Says which values of an existing command, timer or event need the version that was declared
+  /// last. Use it when you add a component or an enum constant: a node of the old release would
+  /// stop at such a command, because it cannot decode it.
+  ///
+  /// @param usesNewPart may look at nothing but the value
+  public <T extends Record> Service<S, E> extended(Class<T> type, Predicate<T> usesNewPart) {
+    int version = parts.version;
+    if (version == 1) {
+      throw new IllegalStateException("declare the new version first, with Service.version");
+    }
+    return with(
+        next ->
+            next.requirements.add(
+                value ->
+                    type.isInstance(value) && usesNewPart.test(type.cast(value)) ? version : 1));
+  }
+
   /// Saves the state with this codec instead of as JSON. Nodes then compare their states only if
   /// there is a [#digest].
   public Service<S, E> stateCodec(Codec<S> codec) {
@@ -188,13 +213,14 @@ public final class Service<S, E> {
   /// Lets a node save its state in the background. Otherwise commands wait while it does, and the
   /// nodes take turns.
   ///
-  /// @param view quickly returns a copy of the state that later commands do not change
+  /// @param view quickly returns a copy of the state that later commands do not change. It must
+  ///     keep the order of linked maps and sets, which `Map.copyOf` and `Set.copyOf` do not
   public Service<S, E> snapshotView(UnaryOperator<S> view) {
     return with(next -> next.view = Objects.requireNonNull(view, "view"));
   }
 
-  /// Sets the memory for pending timers, 64 MiB by default. While they need more, commands are
-  /// rejected. A timer counts as its id, its JSON and 200 bytes.
+  /// Sets the memory for pending timers, 64 MiB by default. While they need more, the kinds of
+  /// command that set timers are rejected. A timer counts as its id, its JSON and 200 bytes.
   public Service<S, E> maxTimerBytes(long bytes) {
     if (bytes < 1) {
       throw new IllegalArgumentException("maxTimerBytes = " + bytes + ", permitted: 1 or more");

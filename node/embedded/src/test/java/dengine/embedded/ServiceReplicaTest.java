@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dengine.api.ClosedException;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
+import dengine.api.RateLimitedException;
 import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Event;
@@ -15,6 +16,7 @@ import dengine.api.service.Subscription;
 import dengine.fixtures.TestPorts;
 import dengine.machine.Service;
 import dengine.machine.service.Alarms;
+import dengine.machine.service.ServiceMachine;
 import dengine.machine.typed.FailureLog;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -166,6 +169,31 @@ final class ServiceReplicaTest {
     assertThat(attempts).containsExactly(1L, 1L, 1L, 2L);
     node.removeConsumer("mail");
     await().until(() -> consumers(node).isEmpty());
+  }
+
+  @Test
+  void aConsumerThatSubmitsCommandsCanDrainAFullFeed() {
+    var node =
+        ServiceReplica.builder(EngineConfig.of(directory).withDeadline(LONG), Alarms.SERVICE)
+            .capacities(new ServiceMachine.Capacities(2, 200, 2))
+            .start();
+    nodes.add(node);
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    node.consume(
+        "count",
+        unused -> {
+          gate.join();
+          node.submit(new Alarms.Add(1));
+        });
+    await().until(() -> !consumers(node).isEmpty());
+    node.submit(new Alarms.Say("x".repeat(300)));
+    assertThatThrownBy(() -> node.submit(new Alarms.Add(1)))
+        .isInstanceOf(RateLimitedException.class);
+
+    gate.complete(null);
+
+    await().until(() -> consumers(node).equals(Map.of("count", 1L)));
+    assertThat(node.submit(new Alarms.Add(1))).isEqualTo(2);
   }
 
   private static Map<String, Long> consumers(ServiceReplica<?, ?> node) {

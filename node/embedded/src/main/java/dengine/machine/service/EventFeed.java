@@ -14,10 +14,10 @@ import java.util.function.Consumer;
 
 /// The recent events of a service, and the positions of its consumers. This is replicated state.
 ///
-/// The oldest events are dropped when the feed is full, unless a consumer still needs them. The
-/// feed then grows beyond its limit, which makes the nodes reject commands.
+/// It keeps half of its limit in events, and drops older ones unless a consumer still needs them. A
+/// new consumer therefore has time to catch up. Beyond the limit, the nodes reject commands.
 final class EventFeed {
-  static final long MAX_BYTES = 16 << 20;
+  static final long MAX_BYTES = 32 << 20;
   private static final int OVERHEAD_BYTES = 32;
   private static final byte[] DROPPED = {};
 
@@ -50,7 +50,7 @@ final class EventFeed {
   }
 
   private void trim() {
-    while (bytes > maxBytes && isConsumed(first())) {
+    while (bytes > maxBytes / 2 && isConsumed(first())) {
       bytes -= events.set(head++, DROPPED).length + OVERHEAD_BYTES;
     }
     if (head > events.size() / 2) {

@@ -48,9 +48,10 @@ final class FeedConsumer implements EventCursor.Receiver {
     Long recorded = summary.consumers().get(name);
     if (recorded == null) {
       active = false;
-      return node.condition().leader() == 0
-          ? Long.MAX_VALUE
-          : recorder.request(new ServiceEntry.AddConsumer(name, summary.firstEvent() - 1), now);
+      // Only the leader adds it: in a rolling deployment, an older leader would not run it.
+      return leads
+          ? recorder.request(new ServiceEntry.AddConsumer(name, summary.firstEvent() - 1), now)
+          : Long.MAX_VALUE;
     }
     // The feed may have moved on before the consumer was added.
     cursor.skipTo(Math.max(recorded, summary.firstEvent() - 1));
@@ -77,7 +78,13 @@ final class FeedConsumer implements EventCursor.Receiver {
 
   @Override
   public void accept(long number, byte[] json) throws IOException {
-    action.accept(number, json);
+    wake.run(); // to record the previous event, in case this one takes long
+    activity.consuming.set(true);
+    try {
+      action.accept(number, json);
+    } finally {
+      activity.consuming.remove();
+    }
     retryNanos = FIRST_RETRY_NANOS;
   }
 

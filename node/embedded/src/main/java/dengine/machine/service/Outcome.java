@@ -18,7 +18,7 @@ public sealed interface Outcome {
   ///
   /// @param message names only the class of the exception, whose text may not be meant for callers
   /// @param cause null if the outcome was stored
-  record Failed(String message, @Nullable Exception cause) implements Outcome {}
+  record Failed(String message, @Nullable Throwable cause) implements Outcome {}
 
   /// This copy of a remote command was skipped, because the cluster may have forgotten its caller.
   /// A caller that has sent no other copy can send it again.

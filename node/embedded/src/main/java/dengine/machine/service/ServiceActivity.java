@@ -5,6 +5,8 @@ import dengine.machine.typed.FailureLog;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /// What one node's service is doing. It outlives the [ServiceMachine], which each snapshot
@@ -17,6 +19,15 @@ public final class ServiceActivity {
   final LongAdder timersFired = new LongAdder();
   final LongAdder failures = new LongAdder();
   final LongAdder consumerFailures = new LongAdder();
+
+  /// Set while a consumer runs. Its own commands must pass a full feed, or it could never drain it.
+  @SuppressWarnings("ThreadLocalUsage") // it must not exempt commands for another service
+  final ThreadLocal<Boolean> consuming = ThreadLocal.withInitial(() -> false);
+
+  /// The classes of the commands that have added timers in this process. Others pass when the
+  /// timers are full, because they may cancel some.
+  final Set<Class<?>> addTimers = ConcurrentHashMap.newKeySet();
+
   private final long maxTimerBytes;
   private volatile ServiceSummary summary = ServiceSummary.EMPTY;
   private volatile Runnable listener = () -> {};
@@ -49,9 +60,9 @@ public final class ServiceActivity {
   /// Checks the limits before a command enters the log. Commands in flight may exceed them.
   ///
   /// @throws RateLimitedException if the feed or the timers are full
-  public void requireSpace() {
+  public void requireSpace(Object command) {
     ServiceSummary now = summary;
-    if (now.feedIsFull()) {
+    if (now.feedIsFull() && !consuming.get()) {
       String slowest =
           Collections.min(now.consumers().entrySet(), Map.Entry.comparingByValue()).getKey();
       throw new RateLimitedException(
@@ -60,7 +71,7 @@ public final class ServiceActivity {
               .formatted(slowest, now.consumerLag()),
           RETRY_AFTER);
     }
-    if (now.timerBytes() > maxTimerBytes) {
+    if (now.timerBytes() > maxTimerBytes && addTimers.contains(command.getClass())) {
       throw new RateLimitedException(
           "%d pending timers take %d bytes, permitted: %d; raise Service.maxTimerBytes"
               .formatted(now.timers(), now.timerBytes(), maxTimerBytes),

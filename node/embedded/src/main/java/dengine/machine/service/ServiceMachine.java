@@ -42,6 +42,9 @@ public final class ServiceMachine<S, E>
   /// Hashing this many takes a few milliseconds, once or twice a second.
   private static final int MAX_HASHED_VALUES = 20_000;
 
+  /// The same for a rejection and a bug, so that a release may turn one into the other.
+  private static final long THREW = -1;
+
   private static final int MAX_MESSAGE_LENGTH = 4096;
 
   private final ServiceTypes<S, E> types;
@@ -117,7 +120,11 @@ public final class ServiceMachine<S, E>
           run(
               content,
               context -> {
-                action.apply(state, content, context);
+                try {
+                  action.apply(state, content, context);
+                } catch (CommandRejectedException rejection) {
+                  throw new IllegalStateException("a timer has no caller to reject", rejection);
+                }
                 return null;
               });
     }
@@ -128,11 +135,13 @@ public final class ServiceMachine<S, E>
       return types.timers.decode(timer.json());
     } catch (IOException failure) {
       // An Error, because TypedAdapter would make an exception the result of a command.
-      throw new LinkageError(
-          "a timer cannot be decoded (%s); run a release of the application that knows it"
-              .formatted(failure.getMessage()),
-          failure);
+      throw new LinkageError(cannotDecode(failure), failure);
     }
+  }
+
+  private static String cannotDecode(IOException failure) {
+    return "a pending timer cannot be decoded (%s); run a release of the application that knows it"
+        .formatted(failure.getMessage());
   }
 
   @Override
@@ -173,7 +182,12 @@ public final class ServiceMachine<S, E>
 
   private Outcome execute(Object command) {
     var operation = Objects.requireNonNull(types.parts.commands.get(command.getClass()));
-    return run(command, context -> operation.apply(state, command, context));
+    long before = timers.bytes();
+    Outcome outcome = run(command, context -> operation.apply(state, command, context));
+    if (timers.bytes() > before) {
+      activity.addTimers.add(command.getClass());
+    }
+    return outcome;
   }
 
   /// Runs the application's code for a command or a timer.
@@ -185,10 +199,11 @@ public final class ServiceMachine<S, E>
     try {
       result = function.apply(context);
     } catch (CommandRejectedException rejection) {
-      record(1);
+      record(THREW);
       return rejected(rejection);
-    } catch (Exception bug) { // other languages need not declare checked exceptions
-      record(2);
+    } catch (Throwable bug) {
+      requireSurvivable(bug);
+      record(THREW);
       activity.failures.increment();
       return failed("command-failed", request, bug);
     } finally {
@@ -203,6 +218,15 @@ public final class ServiceMachine<S, E>
       }
     }
     return new Outcome.Value(result);
+  }
+
+  /// An error of the JVM says nothing about the command, and may not recur on other nodes, so it
+  /// stops the node. A stack overflow is usually caused by the command.
+  private static void requireSurvivable(Throwable thrown) {
+    if (thrown instanceof LinkageError
+        || (thrown instanceof VirtualMachineError && !(thrown instanceof StackOverflowError))) {
+      throw (Error) thrown;
+    }
   }
 
   private void record(long value) {
@@ -223,7 +247,8 @@ public final class ServiceMachine<S, E>
       return remote ? encoded(query, true, outcome) : outcome;
     } catch (CommandRejectedException rejection) {
       return rejected(rejection);
-    } catch (Exception bug) {
+    } catch (Throwable bug) {
+      requireSurvivable(bug);
       return failed("query-failed", query, bug);
     }
   }
@@ -251,7 +276,7 @@ public final class ServiceMachine<S, E>
         : message.substring(0, MAX_MESSAGE_LENGTH) + "...";
   }
 
-  private Outcome failed(String event, Object request, Exception bug) {
+  private Outcome failed(String event, Object request, Throwable bug) {
     activity.log.report(event, () -> describe(request), bug);
     return new Outcome.Failed(
         "the service threw %s for %s; see the log of a node"
@@ -292,23 +317,27 @@ public final class ServiceMachine<S, E>
     hash = mix(mix(hash, timers.size()), feed.last());
     hash = mix(hash, feed.consumers().hashCode());
     if (stateDigest.isEmpty()) {
-      stateDigest = OptionalLong.of(hashState());
+      stateDigest = hashState();
     }
-    return OptionalLong.of(mix(hash, stateDigest.orElseThrow()));
+    return stateDigest.isEmpty()
+        ? stateDigest
+        : OptionalLong.of(mix(hash, stateDigest.getAsLong()));
   }
 
-  private long hashState() {
+  /// Empty if the state cannot be saved, which need not be so on the other nodes.
+  private OptionalLong hashState() {
     if (types.parts.digest != null) {
-      return types.parts.digest.applyAsLong(state);
+      return OptionalLong.of(types.parts.digest.applyAsLong(state));
     }
     try {
-      return types.state == null ? 0 : types.state.digest(state, MAX_HASHED_VALUES).orElse(0);
+      return OptionalLong.of(
+          types.state == null ? 0 : types.state.digest(state, MAX_HASHED_VALUES).orElse(0));
     } catch (IOException unsupported) {
       activity.log.report(
           "state-cannot-be-saved",
           () -> "detail=\"snapshots fail, so the log grows until the state's class is fixed\"",
           unsupported);
-      return 0;
+      return OptionalLong.empty();
     }
   }
 
@@ -353,6 +382,14 @@ public final class ServiceMachine<S, E>
     historyVersion = in.readInt();
     timeOfDay.read(in);
     timers.read(in);
+    for (Timers.Timer timer : timers.all()) {
+      // A release that has lost a kind of timer fails now, and not on all nodes when one is due.
+      try {
+        var unused = types.timers.decode(timer.json());
+      } catch (IOException unknown) {
+        throw new IOException(cannotDecode(unknown), unknown);
+      }
+    }
     feed.read(in);
     callers.read(in);
     state = readState(in);

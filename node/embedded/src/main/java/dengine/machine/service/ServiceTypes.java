@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The functions of a [Service] and the formats of its types. Creating it checks them, so that a
@@ -71,7 +72,11 @@ public final class ServiceTypes<S, E> {
 
   /// The version that introduced a command, a timer or an event.
   int since(Object value) {
-    return parts.since.getOrDefault(value.getClass(), 1);
+    int version = parts.since.getOrDefault(value.getClass(), 1);
+    for (ToIntFunction<Object> requirement : parts.requirements) {
+      version = Math.max(version, requirement.applyAsInt(value));
+    }
+    return version;
   }
 
   /// The format of events.

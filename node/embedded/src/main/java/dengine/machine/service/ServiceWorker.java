@@ -81,6 +81,7 @@ public final class ServiceWorker {
       cursor.end(new ClosedException("the replica"));
     }
     cursor.wake();
+    worker.wake(); // to forget closed subscriptions, even if there are no events
     return cursor;
   }
 

@@ -4,6 +4,7 @@ import dengine.machine.session.SizedBytes;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -69,6 +70,10 @@ final class Timers {
 
   long nextWallTime() {
     return inWallTime.isEmpty() ? Long.MAX_VALUE : inWallTime.first().due;
+  }
+
+  Collection<Timer> all() {
+    return byId.values();
   }
 
   int size() {

@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
@@ -228,7 +229,56 @@ final class ServiceMachineTest {
     assertThatThrownBy(() -> run.machine.eventsAfter(first - 2, 100))
         .isInstanceOfSatisfying(
             CompactedException.class, gone -> assertThat(gone.oldestRevision()).isEqualTo(first));
-    run.activity.requireSpace();
+    run.activity.requireSpace(arm("b", 1));
+  }
+
+  @Test
+  void aNewConsumerOfALongFeedDoesNotStopCommands() throws IOException {
+    for (int i = 0; i < 20; i++) {
+      run.submit(new Alarms.Say("x"));
+    }
+
+    run.apply(new ServiceEntry.AddConsumer("mail", run.activity.summary().firstEvent() - 1));
+    run.submit(new Alarms.Say("x"));
+
+    assertThat(run.activity.summary().feedIsFull()).isFalse();
+  }
+
+  @Test
+  void aReleaseThatLacksAPendingTimerCannotLoadTheSnapshot() throws IOException {
+    run.submit(arm("a", 10));
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    run.machine.save(out);
+    Run next = new Run(Service.of("alarms", Alarms::new, Alarms.Said.class));
+
+    assertThatThrownBy(() -> next.machine.load(new ByteArrayInputStream(out.toByteArray())))
+        .hasMessageContaining("a pending timer cannot be decoded");
+  }
+
+  @Test
+  void aFailedAssertionIsABugButAnErrorOfTheJvmStopsTheNode() throws IOException {
+    Function<Error, Run> throwing =
+        error ->
+            new Run(
+                Alarms.service(
+                    () ->
+                        new Alarms(
+                            () -> {
+                              throw error;
+                            })));
+
+    assertThat(throwing.apply(new AssertionError()).submit(new Alarms.Add(1)))
+        .isInstanceOf(Outcome.Failed.class);
+    assertThatThrownBy(() -> throwing.apply(new InternalError()).submit(new Alarms.Add(1)))
+        .isInstanceOf(InternalError.class);
+  }
+
+  @Test
+  void aNewPartOfAnOldCommandNeedsTheNewVersion() {
+    Run next = new Run(Alarms.SERVICE.version(2).extended(Alarms.Add.class, it -> it.amount() > 9));
+
+    assertThat(next.types.since(new Alarms.Add(9))).isOne();
+    assertThat(next.types.since(new Alarms.Add(10))).isEqualTo(2);
   }
 
   @Test
@@ -242,7 +292,7 @@ final class ServiceMachineTest {
     run.tick(50);
 
     assertThat(run.machine.eventsAfter(0, 100)).hasSize(20);
-    assertThatThrownBy(run.activity::requireSpace)
+    assertThatThrownBy(() -> run.activity.requireSpace(arm("b", 1)))
         .isInstanceOf(RateLimitedException.class)
         .hasMessageContaining("\"mail\" is 20 events behind");
     assertThat(run.rung()).isEmpty();
@@ -251,7 +301,7 @@ final class ServiceMachineTest {
     run.apply(new ServiceEntry.MoveConsumer("mail", 20));
     run.apply(new ServiceEntry.MoveConsumer("mail", 3));
 
-    run.activity.requireSpace();
+    run.activity.requireSpace(arm("b", 1));
     assertThat(run.activity.summary().consumers()).isEqualTo(Map.of("mail", 20L));
     assertThat(run.rung()).hasSize(1);
   }
@@ -261,9 +311,11 @@ final class ServiceMachineTest {
     Run limited = new Run(Alarms.SERVICE.maxTimerBytes(100));
     limited.submit(arm("a", 10));
 
-    assertThatThrownBy(limited.activity::requireSpace).hasMessageContaining("maxTimerBytes");
+    assertThatThrownBy(() -> limited.activity.requireSpace(arm("b", 1)))
+        .hasMessageContaining("maxTimerBytes");
+    limited.activity.requireSpace(new Alarms.Disarm("a"));
     limited.tick(10);
-    limited.activity.requireSpace();
+    limited.activity.requireSpace(arm("b", 1));
   }
 
   @Test
