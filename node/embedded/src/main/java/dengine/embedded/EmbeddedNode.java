@@ -113,7 +113,8 @@ public abstract class EmbeddedNode implements AutoCloseable {
   }
 
   /// Blocks until the node has stopped, and closes it when the process gets SIGTERM or SIGINT. Call
-  /// this at the end of `main`. The node is closed when the call ends.
+  /// this at the end of `main`. The node is closed when the call ends. After a signal, the JVM
+  /// exits as soon as the node is closed, so put other cleanup in a shutdown hook of its own.
   ///
   /// @throws EngineStoppedException if an error stopped the node
   public void runUntilShutdown() {

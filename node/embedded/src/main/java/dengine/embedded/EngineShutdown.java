@@ -60,6 +60,10 @@ final class EngineShutdown {
   void close() {
     loss.ended();
     recipes.close();
-    operations.stop(node, snapshotAtStop && !isNodeThread());
+    if (isNodeThread()) {
+      operations.beginStop(node);
+    } else {
+      operations.stop(node, snapshotAtStop);
+    }
   }
 }

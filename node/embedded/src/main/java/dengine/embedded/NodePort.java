@@ -17,7 +17,7 @@ import java.util.Optional;
 ///
 /// @param listenAddress as configured, so its port may be 0
 record NodePort(GrpcTransport grpc, String listenAddress) {
-  private static final System.Logger LOG = System.getLogger(EmbeddedNode.class.getName());
+  private static final System.Logger LOG = System.getLogger(NodePort.class.getName());
 
   /// Until [#finishStart], calls of services that are not registered yet are told to retry.
   ///
@@ -89,7 +89,8 @@ record NodePort(GrpcTransport grpc, String listenAddress) {
     grpc.addConfigWarnings(configWarnings);
     grpc.server().expectServices(false);
     for (String warning : grpc.warnings()) {
-      LOG.log(System.Logger.Level.WARNING, "event=security-warning detail=\"{0}\"", warning);
+      System.getLogger(EmbeddedNode.class.getName())
+          .log(System.Logger.Level.WARNING, "event=security-warning detail=\"{0}\"", warning);
     }
   }
 }

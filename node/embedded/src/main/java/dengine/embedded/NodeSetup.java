@@ -161,16 +161,15 @@ final class NodeSetup {
       N started = contents.attach(host(located, node, network, shutdown, operations));
       shutdown.watch(started);
       LeaderChangeLogger.follow(started, network);
-      serve(started, operations, port);
       if (asksToJoin) {
         started.host().cluster().joined(cluster.join(located, node, engine, network));
       }
-      operations.finishStart();
+      // Only now: a node that is not a member yet has neither the cluster's keys nor its users.
+      serve(started, operations, port);
       return started;
     } catch (Throwable failure) {
       if (node == null) {
-        release(port == null ? transport : port.grpc(), engine, contents);
-        operations.release();
+        release(port == null ? transport : port.grpc(), engine, contents, operations);
         throw failure;
       }
       Node running = node; // it closes what it was built with
@@ -196,9 +195,12 @@ final class NodeSetup {
     } else if (operations.http().isPresent()) {
       MetricsPage.serve(started, operations, this::warn);
     }
+    operations.serveProbes();
     if (port != null) {
+      // After them, so that a client whose request has waited finds the metrics and probes ready.
       port.finishStart(warnings);
     }
+    operations.finishStart();
   }
 
   /// Ends a failed start. A node that stops itself closes its transport, which makes the rest of
@@ -257,13 +259,20 @@ final class NodeSetup {
   }
 
   private static void release(
-      @Nullable Transport network, @Nullable StorageEngine engine, Contents<?> contents) {
-    if (network != null) {
-      network.close();
+      @Nullable Transport network,
+      @Nullable StorageEngine engine,
+      Contents<?> contents,
+      Operations operations) {
+    try {
+      if (network != null) {
+        network.close();
+      }
+      if (engine != null) {
+        engine.close();
+      }
+      contents.release();
+    } finally {
+      operations.release();
     }
-    if (engine != null) {
-      engine.close();
-    }
-    contents.release();
   }
 }

@@ -5,6 +5,7 @@ import dengine.grpc.call.TimedRequest;
 import dengine.operations.Operations;
 import dengine.operations.RequestLatency;
 import dengine.operations.backup.ScheduledBackups;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.util.concurrent.TimeUnit;
 
@@ -32,15 +33,20 @@ final class OperationsMeters {
         "number of acknowledged writes, and their total time from arrival to acknowledgement",
         node -> activity(node).writes(),
         node -> activity(node).writeNanos());
-    meters.counter(
-        "dengine.request.slow",
-        "requests that took longer than `monitoring.slow_request_threshold`",
-        node -> node.host().operations().latency().orElseThrow().slowRequests());
+    Counter slow =
+        Counter.builder("dengine.request.slow")
+            .tags(meters.tags())
+            .description("requests that took longer than `monitoring.slow_request_threshold`")
+            .register(meters.registry());
     Timers own = Timers.of(meters.tagged("protocol", "native"));
     Timers etcd = Timers.of(meters.tagged("protocol", "etcd"));
     latency.listen(
-        (request, nanos) ->
-            (request.protocol() == TimedRequest.Protocol.ETCD ? etcd : own).record(request, nanos));
+        (request, nanos) -> {
+          if (latency.isSlow(nanos)) {
+            slow.increment();
+          }
+          (request.protocol() == TimedRequest.Protocol.ETCD ? etcd : own).record(request, nanos);
+        });
   }
 
   private static ServiceActivity activity(EmbeddedNode node) {

@@ -11,8 +11,7 @@ import java.util.stream.Collectors;
 
 /// Reports the settings that a node cannot honor. One that only has nothing to act on causes a
 /// warning, so that different kinds of node can share a file. A setting that is spelled out with
-// its
-/// default value is never reported.
+/// its default value is never reported.
 final class UnsupportedSettings {
 
   private static final String SERVE_CLIENTS = "cluster.serve_clients";
@@ -79,7 +78,8 @@ final class UnsupportedSettings {
 
   /// The warnings for [EngineConfig#from].
   static List<String> lostInEngineConfig(ServerConfig config) {
-    return changed(config).stream()
+    List<String> warnings = new ArrayList<>(config.warnings());
+    changed(config).stream()
         .filter(setting -> BEYOND_ENGINE_CONFIG.stream().anyMatch(setting.key()::startsWith))
         .filter(setting -> !setting.key().equals(LISTEN_ADDRESS) || !isOwnAddress(config))
         .map(
@@ -87,7 +87,8 @@ final class UnsupportedSettings {
                 describe(setting)
                     + " has no effect: an EngineConfig cannot hold it; pass the ServerConfig to"
                     + " EmbeddedEngine.builder or Replica.builder instead")
-        .toList();
+        .forEach(warnings::add);
+    return warnings;
   }
 
   private static boolean isOwnAddress(ServerConfig config) {

@@ -28,6 +28,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +66,11 @@ public final class Operations {
   private final Deque<AutoCloseable> beforeNode = new ConcurrentLinkedDeque<>();
   private final Deque<AutoCloseable> afterNode = new ConcurrentLinkedDeque<>();
 
+  /// Held during a shutdown. A second caller would otherwise overtake the first one: it would close
+  /// the node under its services, or return while a port is still open.
+  private final Lock stopping = new ReentrantLock();
+
+  private Runnable whenServing = () -> {};
   private @Nullable PeerSecurity security;
   private @Nullable HttpEndpoints http;
   private @Nullable Subject subject;
@@ -105,7 +112,7 @@ public final class Operations {
     return security;
   }
 
-  /// Serves a node that is running, but may still have to join its cluster.
+  /// Registers the services of a node that is a member of its cluster.
   public void start(Subject running) {
     subject = running;
     Node node = running.node();
@@ -122,8 +129,22 @@ public final class Operations {
     }
   }
 
-  /// Starts the background work, once the node is a member of its cluster.
+  /// Makes the probes report the node's state, once all services are registered.
+  public void serveProbes() {
+    Subject running = subject();
+    if (http != null) {
+      new HealthProbes(running.node(), running.admin(), running.lifecycle()).register(http);
+    }
+  }
+
+  /// Sets what runs when all ports are ready, before the background work logs anything.
+  public void whenServing(Runnable task) {
+    whenServing = task;
+  }
+
+  /// Starts the background work, once all ports are ready.
   public void finishStart() {
+    whenServing.run();
     Subject running = subject();
     Node node = running.node();
     Admin admin = running.admin();
@@ -136,9 +157,6 @@ public final class Operations {
         .ifPresent(
             file -> background.start("dengine-reset", new AdministratorReset(node, admin, file)));
     node.beforeTermination(background::close);
-    if (http != null) {
-      new HealthProbes(node, admin, running.lifecycle()).register(http);
-    }
   }
 
   private void serveGrpc(Subject running, GrpcTransport port) {
@@ -250,10 +268,26 @@ public final class Operations {
   }
 
   /// Stops everything in order, and the node in between. The probes report the shutdown until the
-  /// node has stopped.
+  /// node has stopped. A concurrent call waits for the first one.
   ///
   /// @param snapshotFirst whether a snapshot may be taken to shorten the next start
   public void stop(Node node, boolean snapshotFirst) {
+    stopping.lock();
+    try {
+      stopNode(node, snapshotFirst);
+      closeAll(afterNode);
+    } finally {
+      stopping.unlock();
+    }
+  }
+
+  /// Like [#stop], for the node's own thread, which cannot wait until the node has stopped.
+  public void beginStop(Node node) {
+    stopNode(node, false);
+    var unused = node.terminated().whenComplete((done, failure) -> closeAll(afterNode));
+  }
+
+  private void stopNode(Node node, boolean snapshotFirst) {
     closeAll(whileServing);
     boolean graceful = !node.condition().isEnding();
     node.announceStop();
@@ -262,7 +296,6 @@ public final class Operations {
     }
     closeAll(beforeNode);
     node.close();
-    closeAll(afterNode);
   }
 
   /// Releases what was opened for a node that could not be started.

@@ -5,14 +5,12 @@ import dengine.grpc.call.TimedRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ObjLongConsumer;
 
 /// Passes the latency of each client request to the metrics, and slow requests to the
 /// [SlowRequestLog]. Thread-safe.
 public final class RequestLatency implements ObjLongConsumer<TimedRequest> {
   private final List<ObjLongConsumer<TimedRequest>> listeners = new CopyOnWriteArrayList<>();
-  private final LongAdder slow = new LongAdder();
   private final long thresholdNanos;
   private final SlowRequestLog log;
 
@@ -27,15 +25,14 @@ public final class RequestLatency implements ObjLongConsumer<TimedRequest> {
     listeners.add(listener);
   }
 
-  /// The number of requests that took longer than the threshold.
-  public long slowRequests() {
-    return slow.sum();
+  /// Whether a request with this latency counts as slow.
+  public boolean isSlow(long nanos) {
+    return nanos > thresholdNanos;
   }
 
   @Override
   public void accept(TimedRequest request, long nanos) {
-    if (nanos > thresholdNanos) {
-      slow.increment();
+    if (isSlow(nanos)) {
       log.report(request, nanos, System.nanoTime());
     }
     for (int i = 0; i < listeners.size(); i++) {

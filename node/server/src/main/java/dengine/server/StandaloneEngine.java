@@ -50,13 +50,15 @@ public final class StandaloneEngine implements AutoCloseable {
   /// What a server has in addition to an embedded node: etcd's protocol, and metrics even without
   /// an HTTP port. None of it may refer to the server, or its loss would never be noticed.
   private record Services(String address, PrometheusMeters meters) {
-    static Services add(EmbeddedEngine engine, Operations operations) {
+    static Services add(ServerConfig config, EmbeddedEngine engine, Operations operations) {
       GrpcTransport port = operations.subject().port().orElseThrow();
       if (operations.servesClients()) {
         operations.closeBeforeNode(EtcdServices.on(port, engine, operations.subject().options()));
       }
       HealthChecks checks = new HealthChecks(engine);
       operations.http().ifPresent(http -> http.serve("/health", query -> health(checks, query)));
+      // Scripts wait for this line and then use the HTTP port.
+      operations.whenServing(() -> logStart(config, engine, port.address()));
       return new Services(port.address(), PrometheusMeters.serve(engine));
     }
   }
@@ -104,27 +106,25 @@ public final class StandaloneEngine implements AutoCloseable {
     AtomicReference<@Nullable Services> added = new AtomicReference<>();
     EmbeddedEngine engine =
         EmbeddedEngine.builder(config)
-            .asServer((node, operations) -> added.set(Services.add(node, operations)))
+            .asServer((node, operations) -> added.set(Services.add(config, node, operations)))
             .start();
-    var server = new StandaloneEngine(config, engine, Objects.requireNonNull(added.get()));
-    server.logStart(); // scripts wait for this line and then use the HTTP port
-    return server;
+    return new StandaloneEngine(config, engine, Objects.requireNonNull(added.get()));
   }
 
-  private void logStart() {
+  private static void logStart(ServerConfig config, EmbeddedEngine engine, String address) {
     LOG.log(
         System.Logger.Level.INFO,
         "event=started node={0} cluster={1} listen={2} members={3} data={4} persistence={5}"
             + " http={6} data_limit={7}",
         String.valueOf(config.nodeId()),
         Long.toHexString(engine.node().identity().clusterId()),
-        address(),
+        address,
         engine.node().membership().membership().equals(Membership.NONE)
             ? ServerConfig.text(config.members())
             : ClusterReporter.text(engine.admin().listMembers()),
         config.dataDir().toAbsolutePath().normalize(),
         config.strategy(),
-        httpAddress().orElse("none"),
+        engine.httpAddress().orElse("none"),
         String.valueOf(engine.node().capacity().limitBytes()));
   }
 

@@ -1,6 +1,5 @@
 /// The web console. [dengine.operations.console.ClusterPage] lists its routes. The resources of
-// this
-/// package are its ES modules, served as they are; `page.js` is the entry point.
+/// this package are its ES modules, served as they are; `page.js` is the entry point.
 @ApiStatus.Internal
 @NullMarked
 package dengine.operations.console;

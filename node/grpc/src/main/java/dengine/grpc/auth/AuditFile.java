@@ -107,15 +107,33 @@ public final class AuditFile implements AutoCloseable {
   }
 
   private void write(byte[] line) throws IOException {
-    if (bytes >= maxBytes && Files.isRegularFile(path) && !isStandardOutput) {
-      closeStream();
-      rotate();
+    if (bytes >= maxBytes && !isStandardOutput) {
+      rotateOrKeep();
     }
     if (out == null) {
       out = openStream();
     }
     out.write(line);
     bytes += line.length;
+  }
+
+  /// A file that cannot be rotated keeps growing, which is better than losing lines. The next
+  /// attempt is made when it has grown by the limit again.
+  private void rotateOrKeep() throws IOException {
+    if (Files.isRegularFile(path)) { // not a pipe or a device
+      closeStream();
+      try {
+        rotate();
+      } catch (IOException e) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "event=audit-file-not-rotated file=\"{0}\" cause=\"{1}\"",
+            path,
+            e.toString());
+      }
+      out = openStream();
+    }
+    bytes = 0;
   }
 
   /// Shifts only the files before the first gap, so that a rotation that keeps failing at its last
