@@ -7,9 +7,12 @@ import dengine.api.ReadPolicy;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.client.GrpcClient;
+import dengine.embedded.Replica;
+import dengine.engine.spi.StateMachine;
 import dengine.recipes.DistributedLock;
 import dengine.recipes.LeaderElection;
 import dengine.server.StandaloneEngine;
+import dengine.server.config.ServerConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,6 +49,7 @@ final class ConsoleCheck {
       Path scratch = Path.of(arguments[2]);
       Browser browser = new Browser(arguments[0], scratch);
       devClusterIsReadOnlyAndShowsMarkupAsText(browser, arguments[1], scratch);
+      replicaShowsOnlyTheCluster(browser, scratch);
       new ConsoleCheck(
               browser, new SampleCluster(scratch), Files.createDirectories(Path.of(arguments[3])))
           .run();
@@ -104,6 +108,25 @@ final class ConsoleCheck {
     dev.destroy();
     expect(true, dev.waitFor(Browser.TIMEOUT));
     browser.sees("#banner", "Disconnected");
+  }
+
+  private static void replicaShowsOnlyTheCluster(Browser browser, Path scratch) throws Exception {
+    ServerConfig config =
+        ServerConfig.builder()
+            .set("cluster.db_root_dir", scratch.resolve("replica").toString())
+            .set("cluster.listen_address", "127.0.0.1:0")
+            .set("monitoring.http_address", "127.0.0.1:0")
+            .build();
+    StateMachine machine = _ -> {};
+    try (var replica = Replica.builder(config, "empty", machine).start()) {
+      replica.waitReady(Browser.TIMEOUT);
+
+      browser.open("http://" + replica.httpAddress().orElseThrow() + "/#/keys");
+      browser.sees("main", "node 1 is the leader");
+      browser.sees("td", "leader");
+      browser.lacks("header a", "Keys");
+      browser.lacks("th", "Watches");
+    }
   }
 
   private void chartsFollowTheLoad() throws Exception {

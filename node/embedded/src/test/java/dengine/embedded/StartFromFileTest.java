@@ -3,11 +3,16 @@ package dengine.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.ClusterMember;
 import dengine.api.InvalidRequestException;
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.Transport;
 import dengine.fixtures.TestPorts;
 import dengine.fixtures.process.Launcher;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.TransportOptions;
 import dengine.kv.KvStore;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
@@ -78,33 +83,38 @@ final class StartFromFileTest {
   }
 
   @Test
-  void securitySettingsThatNeedAServerAreRejectedBeforeAnythingIsWritten() throws IOException {
-    Path admin = Files.writeString(directory.resolve("admin"), "root\nsecret\n");
+  void settingsThatNeedAPortAreRejectedWithACustomTransportBeforeAnythingIsWritten()
+      throws IOException {
+    Path audit = directory.resolve("audit");
     Path file =
-        file(1, ANY_PORT, "[security]", "administrator_file = '" + admin + "'", "audit_file = 'a'");
+        file(1, ANY_PORT, "serve_clients = true", "[security]", "audit_file = '" + audit + "'");
+    Transport transport = GrpcTransport.listen(TransportOptions.of(ANY_PORT, 7, 1));
 
-    List<String> problems = problemsOf(() -> EmbeddedEngine.startWith(file));
+    List<String> problems =
+        problemsOf(
+            () -> EmbeddedEngine.builder(ServerConfig.load(file)).transport(transport).start());
 
-    assertThat(problems).hasSize(2);
-    assertThat(problems.get(0)).startsWith(file + ":6:1: security.administrator_file = ");
-    assertThat(problems.get(1)).startsWith(file + ":7:1: security.audit_file = \"a\": only a");
+    assertThat(problems).hasSize(2).allMatch(line -> line.contains("needs the node's own port"));
+    assertThat(problems.get(0)).startsWith(file + ":5:1: cluster.serve_clients = true");
+    assertThat(problems.get(1)).startsWith(file + ":7:1: security.audit_file = ");
     assertThat(data(1)).doesNotExist();
+    assertThat(audit).doesNotExist();
   }
 
   @Test
-  void harmlessServerSettingsCauseAWarning() throws IOException {
+  void settingsForRemoteClientsCauseAWarningIfThereAreNone() throws IOException {
     Path file =
         file(
             1,
             ANY_PORT,
             "[monitoring]",
-            "http_address = '127.0.0.1:0'",
+            "slow_request_threshold = '1s'",
             "[raft]",
             "read_consistency.default_policy = 'LeaseRead'",
             "read_consistency.allow_client_override = true",
             "election.election_timeout_max = '10m'");
     List<String> warnings = new ArrayList<>();
-    Logger logger = Logger.getLogger(UnsupportedSettings.class.getName());
+    Logger logger = Logger.getLogger(EmbeddedNode.class.getName());
 
     logger.setFilter(line -> warnings.add(line.getMessage()));
     try {
@@ -118,7 +128,7 @@ final class StartFromFileTest {
         .satisfiesExactly(
             line -> assertThat(line).contains("raft.election.election_timeout_max"),
             line -> assertThat(line).contains("raft.read_consistency.default_policy"),
-            line -> assertThat(line).contains(":6:1: monitoring.http_address"));
+            line -> assertThat(line).contains(":6:1: monitoring.slow_request_threshold"));
   }
 
   @Test
@@ -165,6 +175,51 @@ final class StartFromFileTest {
       assertThatThrownBy(() -> replica.submit("x".repeat(2000)))
           .isInstanceOf(InvalidRequestException.class);
       assertThat(replica.node().replicas().member(3).orElseThrow().holdsUpgrade()).isTrue();
+    }
+  }
+
+  @Test
+  void aLowLevelStateMachineUsesTheSettingsInItsFile() throws IOException {
+    Path file = file(3, ANY_PORT, "priority = 7", "zone = 'east'");
+    Lengths machine = new Lengths();
+
+    try (var replica = Replica.startWith(file, "lengths", machine)) {
+      assertThat(replica.waitReady(SOON).address()).startsWith("127.0.0.1:").doesNotEndWith(":0");
+
+      assertThat(replica.submit(new byte[5])).isEqualTo(5);
+      var placement =
+          await().until(() -> replica.node().replicas().placements().get(3), p -> p != null);
+      assertThat(placement.priority()).isEqualTo(7);
+      assertThat(placement.zone()).isEqualTo("east");
+    }
+    assertThat(machine.closed).isOne();
+  }
+
+  @Test
+  void aLowLevelStateMachineIsClosedIfItsFileIsRejected() throws IOException {
+    for (String line : List.of("priority = -1", "[limits]\nmax_key_size = 10")) {
+      Path file = file(1, ANY_PORT, line);
+      Lengths machine = new Lengths();
+
+      assertThat(problemsOf(() -> Replica.startWith(file, "lengths", machine))).hasSize(1);
+      assertThat(machine.closed).isOne();
+    }
+  }
+
+  @Test
+  void customizeOverridesTheFileAndKeepsItsOtherSettings() throws IOException {
+    Path file = file(1, ANY_PORT, "auto_upgrade = false");
+    Path other = directory.resolve("other");
+
+    try (EmbeddedEngine engine =
+        EmbeddedEngine.builder(ServerConfig.load(file))
+            .customize(config -> EngineConfig.of(1, config.members(), other))
+            .start()) {
+      engine.waitReady(SOON);
+
+      assertThat(other).isNotEmptyDirectory();
+      assertThat(data(1)).doesNotExist();
+      assertThat(engine.node().replicas().member(1).orElseThrow().holdsUpgrade()).isTrue();
     }
   }
 
@@ -242,6 +297,25 @@ final class StartFromFileTest {
 
   private static List<String> problemsOf(Runnable start) {
     return catchThrowableOfType(ConfigException.class, start::run).problems();
+  }
+
+  /// Responds with the length of each command.
+  private static final class Lengths implements StateMachine {
+    int closed;
+
+    @Override
+    public void apply(Batch batch) {
+      for (int i = 0; i < batch.size(); i++) {
+        if (batch.isCommand(i)) {
+          batch.complete(i, batch.command(i).length);
+        }
+      }
+    }
+
+    @Override
+    public void close() {
+      closed++;
+    }
   }
 
   static final class Application {

@@ -3,7 +3,11 @@ package dengine.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.fixtures.process.Launcher;
+import dengine.server.config.ServerConfig;
 import java.io.File;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -13,6 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Micrometer is an optional dependency.
 @Timeout(120)
@@ -23,7 +29,7 @@ final class WithoutMicrometerTest {
 
   @Test
   void anApplicationWithoutMicrometerStartsAndStopsAnEngine() throws Exception {
-    List<String> options = List.of("-cp", classPathWithoutMicrometer());
+    List<String> options = List.of("-cp", classPathWithout("micrometer-"));
 
     Launcher.Result result =
         Launcher.java(options, Application.class.getName(), directory.resolve("data").toString())
@@ -32,11 +38,49 @@ final class WithoutMicrometerTest {
     assertThat(result.exitCode()).as(result.output()).isZero();
   }
 
-  private static String classPathWithoutMicrometer() {
+  @ParameterizedTest
+  @ValueSource(strings = {"micrometer-", "micrometer-registry-prometheus"})
+  void withoutThePrometheusRegistryOnlyMetricsAreMissing(String missing) {
+    List<String> options = List.of("-cp", classPathWithout(missing));
+
+    Launcher.Result result =
+        Launcher.java(options, WithHttp.class.getName(), directory.resolve("data").toString())
+            .run()
+            .requireSuccess();
+
+    assertThat(result.lines()).contains("/readyz 200", "/ 200", "/ui/members 200", "/metrics 501");
+    assertThat(result.output())
+        .contains("monitoring.http_address", "io.micrometer:micrometer-registry-prometheus");
+  }
+
+  private static String classPathWithout(String prefix) {
     return Pattern.compile(File.pathSeparator, Pattern.LITERAL)
         .splitAsStream(System.getProperty("java.class.path"))
-        .filter(entry -> !Path.of(entry).getFileName().toString().startsWith("micrometer-"))
+        .filter(entry -> !Path.of(entry).getFileName().toString().startsWith(prefix))
         .collect(Collectors.joining(File.pathSeparator));
+  }
+
+  static final class WithHttp {
+    private WithHttp() {}
+
+    public static void main(String[] arguments) throws IOException {
+      ServerConfig config =
+          ServerConfig.builder()
+              .set("cluster.db_root_dir", arguments[0])
+              .set("cluster.listen_address", "127.0.0.1:0")
+              .set("cluster.serve_clients", "true")
+              .set("monitoring.http_address", "127.0.0.1:0")
+              .build();
+      try (EmbeddedEngine engine = EmbeddedEngine.builder(config).start()) {
+        engine.waitReady(Duration.ofSeconds(60));
+        engine.client().put("greeting", "hello");
+        for (String path : List.of("/readyz", "/", "/ui/members", "/metrics")) {
+          URI page = URI.create("http://" + engine.httpAddress().orElseThrow() + path);
+          var connection = (HttpURLConnection) page.toURL().openConnection();
+          System.out.println(path + " " + connection.getResponseCode());
+        }
+      }
+    }
   }
 
   /// Fails if there is Micrometer.

@@ -6,8 +6,6 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.EngineMetrics;
 import dengine.embedded.Replica;
-import dengine.machine.Codec;
-import dengine.machine.SimpleStateMachine;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import io.micrometer.core.instrument.Meter;
@@ -16,8 +14,6 @@ import io.micrometer.core.instrument.config.NamingConvention;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -44,32 +40,15 @@ final class MeteredCluster implements AutoCloseable {
   private final PrometheusMeterRegistry replica =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
-  private static final class Stateless implements SimpleStateMachine<String, String> {
-    @Override
-    public Codec<String> codec() {
-      return Codec.string();
-    }
-
-    @Override
-    public String apply(String command) {
-      return command;
-    }
-
-    @Override
-    public void save(OutputStream out) {}
-
-    @Override
-    public void load(InputStream in) {}
-  }
-
   private MeteredCluster(StandaloneEngine leader, StandaloneEngine peer, Path directory) {
     this.leader = leader;
     this.peer = peer;
-    this.embedded = embedded(leader.engine());
+    this.embedded = embedded(directory);
     String scraped = leader.scrapeMetrics();
     addTypes(scraped);
     SAMPLE.matcher(scraped).results().map(MatchResult::group).forEach(this::sample);
-    try (var own = Replica.start(EngineConfig.of(directory.resolve("replica")), Stateless::new)) {
+    try (var own =
+        Replica.start(EngineConfig.of(directory.resolve("replica")), NodeKind.Stateless::new)) {
       new EngineMetrics(own).bindTo(replica);
       addTypes(replica.scrape());
     }
@@ -79,11 +58,24 @@ final class MeteredCluster implements AutoCloseable {
     TYPE.matcher(scraped).results().forEach(type -> types.put(type.group(1), type.group(2)));
   }
 
-  private static Set<String> embedded(EmbeddedEngine engine) {
+  private static Set<String> embedded(Path directory) {
     MeterRegistry own = new SimpleMeterRegistry();
-    EngineMetrics metrics = new EngineMetrics(engine);
-    metrics.bindTo(own);
-    metrics.refresh();
+    // Without remote clients and backups. It needs a peer to have the metrics for each peer.
+    ServerConfig config =
+        config(directory, 1).set("cluster.db_root_dir", directory + "/own").build();
+    try (EmbeddedEngine engine = EmbeddedEngine.builder(config).start()) {
+      String seed = engine.waitReady(Duration.ofSeconds(30)).address();
+      EmbeddedEngine.builder(
+              config(directory, 3)
+                  .set("cluster.join", seed)
+                  .set("cluster.join_read_only", "true")
+                  .build())
+          .start()
+          .close();
+      EngineMetrics metrics = new EngineMetrics(engine);
+      metrics.bindTo(own);
+      metrics.refresh();
+    }
     // This kind of registry derives a gauge from each bucket of a histogram.
     return own.getMeters().stream()
         .filter(meter -> meter.getId().syntheticAssociation() == null)
@@ -125,7 +117,7 @@ final class MeteredCluster implements AutoCloseable {
     return replica.getMeters();
   }
 
-  /// The names of the metrics that an embedded engine has too.
+  /// The names of the metrics that an embedded engine has by default.
   Set<String> embedded() {
     return embedded;
   }

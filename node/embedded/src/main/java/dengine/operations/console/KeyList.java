@@ -8,6 +8,8 @@ import dengine.api.ReadPolicy;
 import dengine.api.Scan;
 import dengine.kv.request.Request;
 import dengine.operations.http.HttpQuery;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /// Lists the first keys and values under a prefix, for the released route `/ui/keys`. The console
 /// itself uses [KeyTree].
@@ -15,10 +17,22 @@ final class KeyList {
 
   private static final int MAX_KEYS = 500;
 
+  /// One list at a time: however many browsers ask, one page of whole values is in memory. It is
+  /// not a monitor, which would pin the waiting virtual thread on Java 21.
+  private static final Lock LISTING = new ReentrantLock();
+
   private KeyList() {}
 
-  /// One list at a time: however many browsers ask, one page of whole values is in memory.
-  static synchronized JsonObject json(Visitor visitor, HttpQuery query) {
+  static JsonObject json(Visitor visitor, HttpQuery query) {
+    LISTING.lock();
+    try {
+      return list(visitor, query);
+    } finally {
+      LISTING.unlock();
+    }
+  }
+
+  private static JsonObject list(Visitor visitor, HttpQuery query) {
     int limit = Math.clamp(Integer.parseInt(query.parameter("limit")), 1, MAX_KEYS);
     Scan scan = Scan.prefix(query.parameter("prefix")).limit(limit).policy(ReadPolicy.EVENTUAL);
     Page page = visitor.run(new Request.ScanPage(scan));

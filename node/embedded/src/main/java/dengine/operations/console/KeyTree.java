@@ -12,6 +12,8 @@ import dengine.operations.http.HttpQuery;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.Optional;
 
 /// Lists one page of a directory or of a search, restricted to the keys that the visitor may read.
@@ -23,6 +25,9 @@ final class KeyTree {
   static final int PAGE_ROWS = 100;
 
   /// A search returns after this many keys, with a cursor to continue from.
+  /// Not a monitor, which would pin the waiting virtual threads on Java 21.
+  private static final Lock LISTING = new ReentrantLock();
+
   private static final int MAX_SEARCHED_KEYS = 250_000;
 
   private static final int CHUNK_BYTES = 256 << 10;
@@ -33,8 +38,17 @@ final class KeyTree {
     this.store = store;
   }
 
-  /// Synchronized so that all browsers together occupy at most one CPU.
-  synchronized JsonObject json(Visitor visitor, HttpQuery query) {
+  /// One request at a time, so that all browsers together occupy at most one CPU.
+  JsonObject json(Visitor visitor, HttpQuery query) {
+    LISTING.lock();
+    try {
+      return list(visitor, query);
+    } finally {
+      LISTING.unlock();
+    }
+  }
+
+  private JsonObject list(Visitor visitor, HttpQuery query) {
     Bytes prefix = Wire.bytes(query, "prefix");
     Bytes from = Wire.bytes(query, "from");
     String search = Wire.bytes(query, "search").text().toLowerCase(Locale.ROOT);
