@@ -1,12 +1,11 @@
 package dengine.embedded;
 
 import dengine.operations.Operations;
-import dengine.operations.http.HttpReply;
 import java.lang.reflect.InvocationTargetException;
 import java.util.function.Consumer;
 
-/// Serves `/metrics` on an embedded node if the application has Micrometer's Prometheus registry,
-/// which is an optional dependency.
+/// Serves `/metrics` if the application has Micrometer's Prometheus registry, which is an optional
+/// dependency of an embedded node.
 final class MetricsPage {
   private static final String REGISTRY = "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
   private static final String MISSING =
@@ -20,14 +19,14 @@ final class MetricsPage {
       Class.forName(REGISTRY, false, loader);
     } catch (ClassNotFoundException | LinkageError missing) {
       warn.accept("monitoring.http_address: " + MISSING);
-      operations.serveMetrics(() -> HttpReply.text(501, MISSING + "\n"));
+      operations.serveNoMetrics(MISSING);
       return;
     }
     try {
       // By name, so that no class that every node loads refers to Micrometer.
       var unused =
           Class.forName("dengine.embedded.PrometheusMeters", true, loader)
-              .getMethod("serve", EmbeddedNode.class)
+              .getDeclaredMethod("serve", EmbeddedNode.class)
               .invoke(null, node);
     } catch (InvocationTargetException failure) {
       throw new IllegalStateException("cannot register the metrics", failure.getCause());

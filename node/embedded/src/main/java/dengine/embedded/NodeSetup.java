@@ -164,7 +164,6 @@ final class NodeSetup {
       if (asksToJoin) {
         started.host().cluster().joined(cluster.join(located, node, engine, network));
       }
-      // Only now: a node that is not a member yet has neither the cluster's keys nor its users.
       serve(started, operations, port);
       return started;
     } catch (Throwable failure) {
@@ -178,6 +177,7 @@ final class NodeSetup {
     }
   }
 
+  /// Called after the join, because until then a node has neither the cluster's keys nor its users.
   private void serve(EmbeddedNode started, Operations operations, @Nullable NodePort port) {
     EngineConfig running = started.config();
     operations.start(
@@ -190,10 +190,11 @@ final class NodeSetup {
             ServerSettings.serviceOptions(running),
             port != null && fromSettings ? ServerSettings.members(running) : List.of(),
             running.snapshots().writeBytesPerSecond()));
+    if (server != null || operations.http().isPresent()) {
+      MetricsPage.serve(started, operations, this::warn);
+    }
     if (server != null) {
       server.accept(started, operations);
-    } else if (operations.http().isPresent()) {
-      MetricsPage.serve(started, operations, this::warn);
     }
     operations.serveProbes();
     if (port != null) {

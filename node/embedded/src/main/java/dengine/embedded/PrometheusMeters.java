@@ -1,9 +1,8 @@
 package dengine.embedded;
 
+import dengine.operations.NodeMetrics;
 import dengine.operations.Operations;
-import dengine.operations.http.HttpReply;
 import io.micrometer.core.instrument.FunctionTimer;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -17,15 +16,10 @@ import java.lang.management.ManagementFactory;
 import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.jetbrains.annotations.ApiStatus;
 
-/// The metrics of a node and its process, as `/metrics` serves them. Internal: public for the
-/// server module.
-///
-/// @hidden
-@ApiStatus.Internal
-@SuppressWarnings("InvalidBlockTag")
-public final class PrometheusMeters {
+/// The metrics of a node and its process, as `/metrics` serves them. [MetricsPage] loads this
+/// class by name.
+final class PrometheusMeters {
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final CachedStatus status = new CachedStatus();
@@ -40,21 +34,14 @@ public final class PrometheusMeters {
   }
 
   /// Registers the meters, and serves them if the node has an HTTP port. They close with the node.
-  public static PrometheusMeters serve(EmbeddedNode node) {
+  static void serve(EmbeddedNode node) {
     PrometheusMeters meters = new PrometheusMeters(node);
     Operations operations = node.host().operations();
     operations.closeAfterNode(meters.registry::close);
-    operations.serveMetrics(() -> HttpReply.text(200, meters.scrape()));
-    return meters;
+    operations.serveMetrics(new NodeMetrics(meters.registry, meters::scrape));
   }
 
-  /// The registry that holds the meters.
-  public MeterRegistry registry() {
-    return registry;
-  }
-
-  /// All metrics in Prometheus' text format.
-  public String scrape() {
+  private String scrape() {
     EmbeddedNode current = node.get();
     if (current != null) {
       status.of(current::status);

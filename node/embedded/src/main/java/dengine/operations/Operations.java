@@ -77,6 +77,7 @@ public final class Operations {
   private @Nullable HttpCallers callers;
   private @Nullable RequestLatency latency;
   private @Nullable ScheduledBackups backups;
+  private @Nullable NodeMetrics metrics;
 
   /// Opens nothing yet.
   public Operations(ServerConfig settings, NodeTls tls, boolean isServer) {
@@ -218,7 +219,17 @@ public final class Operations {
   }
 
   /// Serves `/metrics` to those who may see them, if there is an HTTP port.
-  public void serveMetrics(Supplier<HttpReply> scrape) {
+  public void serveMetrics(NodeMetrics registered) {
+    metrics = registered;
+    serveMetricsPage(() -> HttpReply.text(200, registered.scrape().get()));
+  }
+
+  /// Makes `/metrics` explain why this node has none.
+  public void serveNoMetrics(String why) {
+    serveMetricsPage(() -> HttpReply.text(501, why + "\n"));
+  }
+
+  private void serveMetricsPage(Supplier<HttpReply> scrape) {
     HttpCallers permissions = callers;
     if (http == null || permissions == null) {
       return;
@@ -245,6 +256,11 @@ public final class Operations {
   /// The HTTP port, if one is configured.
   public Optional<HttpEndpoints> http() {
     return Optional.ofNullable(http);
+  }
+
+  /// The metrics that `/metrics` serves. A server has them even without an HTTP port.
+  public Optional<NodeMetrics> metrics() {
+    return Optional.ofNullable(metrics);
   }
 
   /// The latency of remote requests; empty on an embedded node that serves none.

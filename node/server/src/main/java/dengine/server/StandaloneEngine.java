@@ -5,12 +5,12 @@ import dengine.api.EngineStoppedException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.LossReport;
-import dengine.embedded.PrometheusMeters;
 import dengine.engine.spi.StorageException;
 import dengine.etcd.EtcdServices;
 import dengine.etcd.json.HealthChecks;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.operations.ClusterReporter;
+import dengine.operations.NodeMetrics;
 import dengine.operations.Operations;
 import dengine.operations.ShutdownHook;
 import dengine.operations.http.HttpQuery;
@@ -49,7 +49,7 @@ public final class StandaloneEngine implements AutoCloseable {
 
   /// What a server has in addition to an embedded node: etcd's protocol, and metrics even without
   /// an HTTP port. None of it may refer to the server, or its loss would never be noticed.
-  private record Services(String address, PrometheusMeters meters) {
+  private record Services(String address, NodeMetrics meters) {
     static Services add(ServerConfig config, EmbeddedEngine engine, Operations operations) {
       GrpcTransport port = operations.subject().port().orElseThrow();
       if (operations.servesClients()) {
@@ -59,7 +59,7 @@ public final class StandaloneEngine implements AutoCloseable {
       operations.http().ifPresent(http -> http.serve("/health", query -> health(checks, query)));
       // Scripts wait for this line and then use the HTTP port.
       operations.whenServing(() -> logStart(config, engine, port.address()));
-      return new Services(port.address(), PrometheusMeters.serve(engine));
+      return new Services(port.address(), operations.metrics().orElseThrow());
     }
   }
 
@@ -168,7 +168,7 @@ public final class StandaloneEngine implements AutoCloseable {
 
   /// All metrics in Prometheus' text format.
   public String scrapeMetrics() {
-    return services.meters().scrape();
+    return services.meters().scrape().get();
   }
 
   /// Completes when the node has stopped: normally after [#close], exceptionally after an error.

@@ -82,7 +82,9 @@ final class EmbeddedOperationsTest {
       assertThat(registry.getMeters())
           .extracting(meter -> meter.getId().getName())
           .isNotEmpty()
-          .noneMatch(name -> name.matches("dengine\\.(backup\\..*|request\\..*|client\\.(requests|writes))"));
+          .noneMatch(
+              name ->
+                  name.matches("dengine\\.(backup\\..*|request\\..*|client\\.(requests|writes))"));
     }
     try (Stream<Path> files = Files.list(directory)) {
       assertThat(files).containsExactly(directory.resolve("data"));
@@ -107,7 +109,8 @@ final class EmbeddedOperationsTest {
           .untilAsserted(
               () ->
                   assertThatThrownBy(() -> client.put("key", "value"))
-                      .hasMessageContaining(kind.storesKeys() ? "cluster.serve_clients" : "has no keys"));
+                      .hasMessageContaining(
+                          kind.storesKeys() ? "cluster.serve_clients" : "has no keys"));
     }
   }
 

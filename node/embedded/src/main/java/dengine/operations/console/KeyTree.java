@@ -12,9 +12,9 @@ import dengine.operations.http.HttpQuery;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.Optional;
 
 /// Lists one page of a directory or of a search, restricted to the keys that the visitor may read.
 ///
@@ -25,14 +25,14 @@ final class KeyTree {
   static final int PAGE_ROWS = 100;
 
   /// A search returns after this many keys, with a cursor to continue from.
-  /// Not a monitor, which would pin the waiting virtual threads on Java 21.
-  private static final Lock LISTING = new ReentrantLock();
-
   private static final int MAX_SEARCHED_KEYS = 250_000;
 
   private static final int CHUNK_BYTES = 256 << 10;
 
   private final KeyValueStore store;
+
+  /// Not a monitor, which would pin the waiting virtual threads on Java 21.
+  private final Lock listing = new ReentrantLock();
 
   KeyTree(KeyValueStore store) {
     this.store = store;
@@ -40,11 +40,11 @@ final class KeyTree {
 
   /// One request at a time, so that all browsers together occupy at most one CPU.
   JsonObject json(Visitor visitor, HttpQuery query) {
-    LISTING.lock();
+    listing.lock();
     try {
       return list(visitor, query);
     } finally {
-      LISTING.unlock();
+      listing.unlock();
     }
   }
 
