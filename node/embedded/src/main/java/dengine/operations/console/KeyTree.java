@@ -13,6 +13,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /// Lists one page of a directory or of a search, restricted to the keys that the visitor may read.
 ///
@@ -29,12 +31,24 @@ final class KeyTree {
 
   private final KeyValueStore store;
 
+  /// Not a monitor, which would pin the waiting virtual threads on Java 21.
+  private final Lock listing = new ReentrantLock();
+
   KeyTree(KeyValueStore store) {
     this.store = store;
   }
 
-  /// Synchronized so that all browsers together occupy at most one CPU.
-  synchronized JsonObject json(Visitor visitor, HttpQuery query) {
+  /// One request at a time, so that all browsers together occupy at most one CPU.
+  JsonObject json(Visitor visitor, HttpQuery query) {
+    listing.lock();
+    try {
+      return list(visitor, query);
+    } finally {
+      listing.unlock();
+    }
+  }
+
+  private JsonObject list(Visitor visitor, HttpQuery query) {
     Bytes prefix = Wire.bytes(query, "prefix");
     Bytes from = Wire.bytes(query, "from");
     String search = Wire.bytes(query, "search").text().toLowerCase(Locale.ROOT);
