@@ -113,6 +113,7 @@ final class DeployTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // released, so it must keep working
   void aNodeCanJoinWithTheSampleConfiguration() {
     ServerConfig config =
         ServerConfig.builder()
