@@ -1,7 +1,6 @@
 package dengine.embedded;
 
 import dengine.api.ClusterUnavailableException;
-import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.NewMember;
 import dengine.engine.Node;
@@ -143,11 +142,18 @@ final class ClusterJoin {
   Map<Integer, String> join(
       EngineConfig located, Node node, StorageEngine storage, @Nullable Transport transport) {
     Join join = located.join();
-    if (ordinal != null && join == null && transport != null && isWaiting(node)) {
-      Thread.ofPlatform()
-          .daemon()
-          .name("dengine-search")
-          .start(() -> searchWhileWaiting(ordinal, node, storage));
+    // A node with data never asks to be added here, because an operator may have removed it.
+    if (ordinal != null
+        && ordinal.startedWithoutData()
+        && join == null
+        && transport != null
+        && isWaiting(node)) {
+      Thread search =
+          Thread.ofPlatform()
+              .daemon()
+              .name("dengine-search")
+              .start(() -> searchWhileWaiting(ordinal, node, storage));
+      node.beforeTermination(search::interrupt);
     }
     if (join == null || transport == null || node.membership().membership().isMember(node.id())) {
       return Map.of();
@@ -203,7 +209,10 @@ final class ClusterJoin {
       if (!seeds.isEmpty() && stopped.getCount() > 0) {
         var unused = join(through(seeds), config.self().address(), security, node, storage);
       }
-    } catch (DEngineException failure) {
+    } catch (RuntimeException failure) { // also a certificate that is being replaced
+      if (stopped.getCount() == 0 || Thread.currentThread().isInterrupted()) {
+        return;
+      }
       LOG.log(
           System.Logger.Level.WARNING,
           "event=cannot-join node={0} detail=\"{1}\"",

@@ -29,7 +29,12 @@ final class MetricsPage {
               .getDeclaredMethod("serve", EmbeddedNode.class)
               .invoke(null, node);
     } catch (InvocationTargetException failure) {
-      throw new IllegalStateException("cannot register the metrics", failure.getCause());
+      if (!(failure.getCause() instanceof LinkageError incompatible)) {
+        throw new IllegalStateException("cannot register the metrics", failure.getCause());
+      }
+      String why = "/metrics needs matching versions of Micrometer's libraries: " + incompatible;
+      warn.accept("monitoring.http_address: " + why);
+      operations.serveNoMetrics(why);
     } catch (ReflectiveOperationException failure) {
       throw new LinkageError("the dengine artifact is incomplete", failure);
     }

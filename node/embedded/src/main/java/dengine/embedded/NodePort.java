@@ -45,20 +45,22 @@ record NodePort(GrpcTransport grpc, String listenAddress) {
 
   /// Tells the transport where this node and the other members are.
   ///
-  /// @param mayHaveMoved whether the configured addresses are also tried if the log has others
+  /// @param fromSettings false for a plain [EngineConfig], whose addresses are taken literally.
+  // With
+  ///     settings, they are also tried if the log has others
   /// @return the configuration with the address that this node advertises
   EngineConfig introduceMembers(
-      EngineConfig config, boolean mayHaveMoved, Optional<MemberPattern> pattern) {
+      EngineConfig config, boolean fromSettings, Optional<MemberPattern> pattern) {
     for (MemberAddress member : config.members()) {
       if (member.id() != config.nodeId()) {
         grpc.peer(member.id(), member.address());
-        if (mayHaveMoved) {
+        if (fromSettings) {
           grpc.fallback(member.id(), member.address());
         }
       }
     }
     pattern.ifPresent(all -> addFallbacks(all, config.nodeId()));
-    EngineConfig advertised = advertise(config);
+    EngineConfig advertised = fromSettings ? advertise(config) : config;
     grpc.advertise(advertised.self().address());
     return advertised;
   }

@@ -30,6 +30,7 @@ public final class OrdinalStart {
   private final MemberPattern pattern;
   private final int self;
   private final Function<List<String>, Optional<Found>> search;
+  private boolean startedWithoutData;
   private boolean searched;
   private Optional<Found> found = Optional.empty();
 
@@ -60,7 +61,8 @@ public final class OrdinalStart {
   /// @param clusterId the id with which the node starts
   /// @throws InvalidRequestException if the other members have another cluster id
   public List<String> seeds(StorageEngine storage, long clusterId) {
-    if (hasData(storage) || existing().isEmpty()) {
+    startedWithoutData = !hasData(storage);
+    if (!startedWithoutData || existing().isEmpty()) {
       return List.of();
     }
     Found other = existing().get();
@@ -71,6 +73,11 @@ public final class OrdinalStart {
         initialIds().contains(other.node())
             && initialIds().equals(other.cluster().members().keySet());
     return asBootstrapped ? List.of() : seeds(other.cluster());
+  }
+
+  /// What [#seeds] has found on the disk.
+  public boolean startedWithoutData() {
+    return startedWithoutData;
   }
 
   /// Searches again, for a node that waits for the bootstrap. Its cluster may have been out of

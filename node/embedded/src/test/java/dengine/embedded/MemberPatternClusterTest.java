@@ -2,6 +2,7 @@ package dengine.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
@@ -9,6 +10,7 @@ import dengine.fixtures.TestPorts;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -121,6 +123,27 @@ final class MemberPatternClusterTest {
 
     nodes.awaitVoters(5);
     nodes.awaitKey(2, "key");
+  }
+
+  @Test
+  void aRemovedMemberDoesNotAddItselfAgainWithItsOldDisk() {
+    start(1, 2, 3);
+    nodes.write("key");
+    settings.put("cluster.initial_size", "5");
+    start(4, 5);
+    nodes.awaitVoters(5);
+    nodes.awaitKey(5, "key");
+    nodes.stop(5);
+    nodes.makeLeader(1);
+    var unused = nodes.get(1).admin().remove(List.of(5));
+
+    start(5);
+
+    // Long enough for two searches.
+    await()
+        .during(Duration.ofSeconds(8))
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> !nodes.get(1).node().membership().membership().isMember(5));
   }
 
   @Test
