@@ -15,7 +15,6 @@ import dengine.engine.memory.MemoryShare;
 import dengine.engine.quota.DataQuota;
 import dengine.engine.recovery.NodeParts;
 import dengine.engine.recovery.NodeRecovery;
-import dengine.engine.replica.PeerReport;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.MemoryBudget;
@@ -23,11 +22,9 @@ import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
-import dengine.engine.spi.Transport;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Event;
 import dengine.raft.MembershipChange;
-import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.raft.Raft;
 import dengine.raft.Refusal;
@@ -41,6 +38,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -137,37 +135,11 @@ public final class Node implements AutoCloseable {
     stateMachine.onCorruption(loop.replicas()::corrupt);
     stateMachine.onSnapshotOutdated(loop.components().snapshots().taker()::renew);
     loop.components().snapshots().taker().setMemoryBudget(memory);
-    life.start(loop, receiver());
+    life.start(loop, new PeerReceiver(new PeerCalls(this, loop), loop, quota));
   }
 
   private void stopItself(Throwable why) {
     life.stopItself(loop, why);
-  }
-
-  private Transport.Receiver receiver() {
-    PeerCalls peerCalls = new PeerCalls(this, loop);
-    return new Transport.Receiver() {
-      @Override
-      public void received(int from, Message message) {
-        switch (message) {
-          case Message.Transfer transfer when !PeerReport.isCarriedBy(transfer) ->
-              loop.components().snapshots().transfers().received(from, transfer);
-          case Message.Forward call -> peerCalls.received(from, call);
-          default -> loop.post(new Event.Received(from, message), true);
-        }
-      }
-
-      @Override
-      public void unreachable(int peer) {
-        quota.disconnected(peer);
-        loop.post(new Event.Unreachable(peer), true);
-      }
-
-      @Override
-      public void capacity(int peer, Capacity capacity) {
-        quota.reported(peer, capacity);
-      }
-    };
   }
 
   /// Whether this node has caught up at least once since it started: it has been the leader, or has
@@ -256,6 +228,24 @@ public final class Node implements AutoCloseable {
     PendingCall.Write call = writeForAnyNode(command, timeout, null);
     submit(call);
     return call.await();
+  }
+
+  /// Like [#proposeViaLeader(byte[], Duration, Completion)], for a caller that deduplicates and
+  /// retries. The node holds the command back while its state machine is behind, and rejects it if
+  /// it cannot meet its deadline. Internal.
+  ///
+  /// @param patience the attempt fails early if it is not committed this long after it was sent
+  /// @param urgent whether to send the command at once, because a copy may be in the log anyway
+  /// @return tells any thread whether the command is still held back
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public BooleanSupplier attempt(
+      byte[] command, Duration timeout, Duration patience, boolean urgent, Completion completion) {
+    PendingCall.Write call = writeForAnyNode(command, timeout, completion);
+    call.makeAttempt(patience.toNanos(), urgent);
+    submit(call);
+    return () -> call.isHeld() && !call.isDone();
   }
 
   private PendingCall.Write writeForAnyNode(

@@ -70,11 +70,20 @@ public abstract sealed class NodeException extends RuntimeException {
   }
 
   /// The command is or was in this node's log. It may or may not take effect.
-  public static final class OutcomeUnknown extends NodeException {
+  public static sealed class OutcomeUnknown extends NodeException permits ResultUnavailable {
     private static final long serialVersionUID = 1L;
 
     public OutcomeUnknown(String why) {
       super(why, null);
+    }
+  }
+
+  /// The command is committed and takes effect, but this node does not have its result.
+  public static final class ResultUnavailable extends OutcomeUnknown {
+    private static final long serialVersionUID = 1L;
+
+    public ResultUnavailable(String why) {
+      super(why);
     }
   }
 

@@ -42,6 +42,7 @@ final class NodeLifecycle {
   private final int id;
   private final AtomicInteger unfinishedCallbacks = new AtomicInteger();
   private final NodeParts parts;
+  private final boolean usesClusterTime;
   private final AtomicBoolean closing = new AtomicBoolean();
 
   /// Runs the tasks of [Node#beforeTermination].
@@ -61,6 +62,7 @@ final class NodeLifecycle {
   NodeLifecycle(NodeParts parts) {
     this.id = parts.identity().nodeId();
     this.parts = parts;
+    this.usesClusterTime = parts.stateMachine().usesClusterTime();
   }
 
   /// Makes the components that carry out the effects of the core. Starts none of them.
@@ -198,11 +200,16 @@ final class NodeLifecycle {
       // Once this request completes, the loop has taken every call that came before it.
       CompletableFuture<NodeStatus> seen = new CompletableFuture<>();
       loop.requestStatus(seen);
+      Duration electionTimeout = parts.options().raft().electionTimeout();
+      Shutdown steps =
+          shutdown()
+              .thenAwait(() -> seen.isDone() && loop.isIdle(), parts.options().closeTimeout());
+      if (usesClusterTime) {
+        steps = steps.thenAwait(loop.replicas()::hasRecordedTime, electionTimeout);
+      }
       release(
           loop,
-          shutdown()
-              .thenAwait(() -> seen.isDone() && loop.isIdle(), parts.options().closeTimeout())
-              .thenAwait(() -> hasTransferred(loop), parts.options().raft().electionTimeout()),
+          steps.thenAwait(() -> hasTransferred(loop), electionTimeout),
           new NodeException.Stopped("the node was closed", null));
     }
   }

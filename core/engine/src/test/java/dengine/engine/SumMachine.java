@@ -24,6 +24,11 @@ final class SumMachine implements StateMachine {
   volatile long sum;
   volatile long digestOffset;
 
+  /// The cluster time of the last applied entry.
+  volatile long time;
+
+  volatile boolean usesClusterTime;
+
   /// Added to each number.
   volatile long misreads;
 
@@ -80,7 +85,13 @@ final class SumMachine implements StateMachine {
         batch.complete(i, next);
       }
     }
+    time = batch.time(batch.size() - 1);
     sum = next;
+  }
+
+  @Override
+  public boolean usesClusterTime() {
+    return usesClusterTime;
   }
 
   @Override

@@ -17,6 +17,7 @@ abstract class SumsFixture extends NodesFixture {
 
   final Map<Integer, SumMachine> sums = new TreeMap<>();
   UnaryOperator<NodeBuilder> settings = builder -> builder;
+  boolean usesClusterTime;
 
   /// Starts a node, or restarts it with a machine that supports these versions.
   Node run(int id, int oldest, int newest) {
@@ -25,6 +26,7 @@ abstract class SumsFixture extends NodesFixture {
       before.close();
     }
     SumMachine machine = new SumMachine(oldest, newest);
+    machine.usesClusterTime = usesClusterTime;
     sums.put(id, machine);
     NodeBuilder builder =
         new NodeBuilder(new MetaStore.Identity(7, id), Membership.of(1, 2, 3))

@@ -28,8 +28,8 @@ final class LeaderLogic {
   /// interval, in nanoseconds.
   private static final long OVERDUE_INTERVAL = 5_000_000;
 
-  /// While the state machine has a deadline, the log records the time at least this often, in
-  /// milliseconds: a new leader that got the last entry from its disk continues from that time.
+  /// While the state machine has a deadline or uses the time, the log records it at least this
+  /// often, in milliseconds: a new leader that got the last entry from its disk continues from it.
   private static final long MAX_TIME_UNRECORDED = 10_000;
 
   private final RaftState state;
@@ -37,6 +37,7 @@ final class LeaderLogic {
   private final ReadIndex readIndex;
   private final Reconfiguration reconfiguration;
   private long requiredIndex;
+  private boolean keepsTime;
 
   LeaderLogic(
       RaftState state,
@@ -66,6 +67,11 @@ final class LeaderLogic {
     requiredIndex = index;
   }
 
+  /// See [Raft#keepClusterTime].
+  void keepClusterTime() {
+    keepsTime = true;
+  }
+
   private void appendNoop(Role.Leader leader) {
     long index = state.log().lastIndex() + 1;
     state.append(0, List.of(Entry.noop(index, state.term(), leader.clusterTime(state.now()))));
@@ -92,7 +98,7 @@ final class LeaderLogic {
           : leader.nanosAt(last) + OVERDUE_INTERVAL;
     }
     if (state.due() == Long.MAX_VALUE || state.due() <= last) {
-      return Long.MAX_VALUE;
+      return keepsTime ? leader.nanosAt(last + MAX_TIME_UNRECORDED) : Long.MAX_VALUE;
     }
     long millis = Math.min(state.due() - last, MAX_TIME_UNRECORDED);
     return leader.nanosAt(last + millis) + DEADLINE_GRACE;
@@ -236,6 +242,9 @@ final class LeaderLogic {
       state.emit(new Effect.Refuse(ticket, new Refusal.Invalid(explainRejectedTransfer(target))));
     } else {
       appendRenewals(leader); // the log must not grow during the transfer
+      if (keepsTime && leader.clusterTime(state.now()) > state.log().lastTime()) {
+        appendNoop(leader); // the target may have restarted since it got the last entry
+      }
       // From here on this node serves no reads, by lease or otherwise: the target may become leader
       // before this node learns of it (R5).
       long deadline = state.now() + state.options().electionTimeout().toNanos();

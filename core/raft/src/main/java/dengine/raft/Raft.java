@@ -176,6 +176,12 @@ public final class Raft {
     leaderLogic.requireLogUpTo(index);
   }
 
+  /// Makes a leader record the cluster time in the log even while the state machine has no
+  /// deadline: after 10 s without an entry, and before it transfers leadership (rule T12).
+  public void keepClusterTime() {
+    leaderLogic.keepClusterTime();
+  }
+
   /// Makes a leader forget what a peer has acknowledged and probe for the end of the peer's log
   /// again. Used when a peer that acknowledges entries before syncing them has lost some in a power
   /// failure.

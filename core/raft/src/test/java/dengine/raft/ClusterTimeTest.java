@@ -189,6 +189,34 @@ final class ClusterTimeTest {
     assertThat(s.raft(1).last().index()).isEqualTo(written);
   }
 
+  @Test
+  void aCrashOfAllIdleNodesLosesAtMostTenSecondsIfTheTimeIsKept() {
+    Scenario s = Scenario.of(3).elects(1).beats(1);
+    long start = lastTime(s, 1);
+    long written = s.raft(1).last().index();
+    s.raft(1).keepClusterTime();
+
+    passes(s, Duration.ofSeconds(39));
+    assertThat(s.raft(1).last().index()).isEqualTo(written + 3);
+    s.crashes(1).crashes(2).crashes(3).starts(1).starts(2).starts(3).elects(2);
+
+    assertThat(lastTime(s, 2)).isGreaterThanOrEqualTo(start + 30_000);
+  }
+
+  @Test
+  void aTransferToARestartedNodeLosesNoTimeIfTheTimeIsKept() {
+    Scenario s = Scenario.of(3).elects(1).beats(1);
+    long start = lastTime(s, 1);
+    s.raft(1).keepClusterTime();
+    passes(s, Duration.ofSeconds(8));
+    s.crashes(2).starts(2).beats(1);
+
+    s.transfers(1, 2).deliversAll();
+
+    assertThat(s.raft(2).roleChange().role()).isEqualTo(RoleChange.Kind.LEADER);
+    assertThat(lastTime(s, 2)).isGreaterThanOrEqualTo(start + 8_000);
+  }
+
   private static long lastTime(Scenario s, int id) {
     return s.node(id).disk().written().entries().getLast().time();
   }

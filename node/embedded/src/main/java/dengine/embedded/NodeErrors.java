@@ -2,6 +2,7 @@ package dengine.embedded;
 
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.ClusterVersionException;
 import dengine.api.DEngineException;
 import dengine.api.EngineStoppedException;
 import dengine.api.InvalidRequestException;
@@ -12,6 +13,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.QuotaExceededException;
 import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
+import dengine.api.ResultUnavailableException;
 import dengine.engine.NodeException;
 import dengine.grpc.call.ResponseUnavailableException;
 import dengine.kv.dedup.EvictedResult;
@@ -106,6 +108,8 @@ final class NodeErrors {
     return switch (failure) {
       case NodeException.QuotaExceeded full -> new QuotaExceededException(message(full));
       case NodeException.Refused rejected -> toException(rejected.refusal());
+      case NodeException.ResultUnavailable applied ->
+          new ResultUnavailableException(messageOf(applied), applied);
       case NodeException.OutcomeUnknown unknown ->
           new OutcomeUnknownException(messageOf(unknown), unknown);
       case NodeException.DeadlinePassed late ->
@@ -134,7 +138,7 @@ final class NodeErrors {
       case Refusal.NotLeader(int leader) ->
           new NotLeaderException(leader, leader == 0 ? "" : cluster.address(leader));
       case Refusal.Overloaded(String limit) when limit.startsWith("cluster version") ->
-          new ClusterUnavailableException(limit);
+          new ClusterVersionException(limit);
       case Refusal.Overloaded(String limit) ->
           new RateLimitedException("the engine is at its limit " + limit, RETRY_AFTER);
       case Refusal.Transferring(int to) ->

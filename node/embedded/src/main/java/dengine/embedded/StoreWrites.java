@@ -1,7 +1,7 @@
 package dengine.embedded;
 
 import dengine.api.Bytes;
-import dengine.api.ClusterUnavailableException;
+import dengine.api.ClusterVersionException;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.NotFoundException;
@@ -198,7 +198,7 @@ record StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
     }
     if (context.viaLeader() && !node.isLeading()) {
       // Waiting for a read index here would let later asynchronous writes overtake this one.
-      throw new ClusterUnavailableException(
+      throw new ClusterVersionException(
           "the cluster version is too old for an asynchronous TimeToLive.KEEP through a follower;"
               + " finish the upgrade, send this write to the leader, or use the blocking client");
     }

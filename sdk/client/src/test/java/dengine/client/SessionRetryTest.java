@@ -7,10 +7,12 @@ import static org.awaitility.Awaitility.await;
 
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.ClusterVersionException;
 import dengine.api.InvalidRequestException;
 import dengine.api.LeaseStatus;
 import dengine.api.NotFoundException;
 import dengine.api.OutcomeUnknownException;
+import dengine.api.ResultUnavailableException;
 import dengine.proto.error.ErrorCode;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.Failure;
@@ -105,6 +107,38 @@ final class SessionRetryTest {
     }
     await().until(() -> writes.stream().filter(CompletableFuture::isDone).count() >= WINDOW - 1);
     return writes;
+  }
+
+  @Test
+  void aRejectionForTheClusterVersionHasItsOwnType() {
+    Failure tooOld =
+        Failure.newBuilder()
+            .setOutcome(Failure.Outcome.OUTCOME_REJECTED)
+            .setCode(ErrorCode.CLUSTER_UNAVAILABLE)
+            .setClusterVersionTooOld(true)
+            .build();
+    client.put("opens", "the session");
+    Reply reply = Reply.newBuilder().setFailure(tooOld).build();
+    cluster.nodes.values().forEach(node -> node.behaviour = unused -> reply.toBuilder());
+
+    // The deadline may also pass while an attempt is in flight.
+    await()
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> client.withDeadline(Duration.ofMillis(500)).put("k", "v"))
+                    .isInstanceOf(ClusterVersionException.class));
+  }
+
+  @Test
+  void aWriteThatWasAppliedWithoutAResultSaysSoAfterItsRetries() {
+    client.put("opens", "the session");
+    Failure.Builder applied = Failure.newBuilder().setResultUnavailable(true).setMessage("gone");
+    Reply reply = Reply.newBuilder().setFailure(applied).build();
+    cluster.nodes.values().forEach(node -> node.behaviour = unused -> reply.toBuilder());
+
+    assertThatThrownBy(() -> client.withDeadline(Duration.ofSeconds(2)).put("k", "v"))
+        .isInstanceOf(ResultUnavailableException.class)
+        .hasMessage("gone");
   }
 
   @Test

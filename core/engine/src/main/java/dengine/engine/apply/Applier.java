@@ -105,6 +105,7 @@ public final class Applier {
 
   private volatile long lastNanosPerEntry;
   private volatile boolean inSlices;
+  private volatile ApplyWork work = ApplyWork.NONE;
 
   /// How long the current turn of the event loop has applied slices. Owned by the loop.
   private long slicesNanos;
@@ -155,6 +156,11 @@ public final class Applier {
   /// Index of the last applied entry.
   public long applied() {
     return applied;
+  }
+
+  /// All batches with commands that this process has applied.
+  public ApplyWork work() {
+    return work;
   }
 
   /// Times each batch.
@@ -333,11 +339,11 @@ public final class Applier {
   }
 
   private void process(List<Runnable> batch) {
-    for (Runnable work : batch) {
+    for (Runnable task : batch) {
       if (broken) {
         return;
       }
-      work.run();
+      task.run();
       while (!waiting.isEmpty() && waiting.peek().index <= applied) {
         List<Ticket> readers = waiting.remove().readers;
         waitingReaders.addAndGet(-readers.size());
@@ -410,7 +416,7 @@ public final class Applier {
   private static void abandon(List<PendingCall.Write> calls) {
     for (PendingCall.Write call : calls) {
       call.fail(
-          new NodeException.OutcomeUnknown(
+          new NodeException.ResultUnavailable(
               "the command was committed, but its result is unknown because this node's state had"
                   + " to be replaced"));
     }
@@ -458,6 +464,7 @@ public final class Applier {
       return false;
     }
     timer.end(start + lastNanos);
+    countWork(batch);
     long checkpointTime = nextCheckpointTime();
     state.advance(batch.entries());
     if (!state.version().equals(version)) {
@@ -470,6 +477,17 @@ public final class Applier {
     }
     postNextDeadline();
     return true;
+  }
+
+  private void countWork(EntryBatch batch) {
+    int commands = 0;
+    for (int i = 0; i < batch.size(); i++) {
+      commands += batch.isCommand(i) ? 1 : 0;
+    }
+    if (commands > 0) {
+      ApplyWork before = work;
+      work = before.plus(new ApplyWork(commands, lastNanos));
+    }
   }
 
   private void checkpoint() {

@@ -6,6 +6,7 @@ import dengine.raft.Position;
 import dengine.raft.Ticket;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -151,6 +152,14 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
     private boolean passedOn;
     private @Nullable Origin origin;
 
+    /// 0 unless the write is an attempt of a caller that retries.
+    private long patienceNanos;
+
+    private long attemptDeadline = Long.MAX_VALUE;
+    private boolean urgent;
+    private volatile boolean held;
+    private @Nullable AtomicInteger inFlight;
+
     /// The node that passed the call on to this one, and the number that it gave it.
     public record Origin(int node, long call) {}
 
@@ -171,6 +180,48 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
     @Override
     void ended() {
       pendingBytes.addAndGet(-bytes);
+      AtomicInteger counter = inFlight;
+      if (counter != null) {
+        counter.decrementAndGet();
+      }
+    }
+
+    /// See [dengine.engine.Node#attempt]. Called before the write is submitted.
+    public void makeAttempt(long patience, boolean skipsQueue) {
+      patienceNanos = patience;
+      urgent = skipsQueue;
+      held = true;
+    }
+
+    /// Whether this is an attempt that has not been released yet. Any thread.
+    public boolean isHeld() {
+      return held;
+    }
+
+    /// Whether this attempt must be released at once.
+    public boolean isUrgent() {
+      return urgent;
+    }
+
+    /// Lets a held attempt go to the leader.
+    ///
+    /// @param counter includes the attempt until it has ended
+    public void release(long now, AtomicInteger counter) {
+      held = false;
+      attemptDeadline = now + patienceNanos;
+      inFlight = counter;
+      counter.incrementAndGet();
+    }
+
+    /// Lets an attempt wait longer, unless its caller's deadline has passed.
+    public boolean extend(long now) {
+      attemptDeadline = now + patienceNanos;
+      return now < super.deadline();
+    }
+
+    @Override
+    public long deadline() {
+      return Math.min(super.deadline(), attemptDeadline);
     }
 
     public byte[] command() {
@@ -264,6 +315,11 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
     /// The leader of this term has confirmed the read.
     public void confirmedIn(long term) {
       confirmedIn = term;
+    }
+
+    /// Whether a leader has confirmed the read, so that it only waits for the state machine.
+    public boolean isConfirmed() {
+      return confirmedIn != 0;
     }
 
     /// The result: the term if the call is to tell it.

@@ -71,7 +71,8 @@ public final class EventLoop implements EventQueue {
   private final Components components;
   private final Consumer<Throwable> onFatal;
   private final SerialExecutor<LoopEvent> executor;
-  private final PendingCalls calls = new PendingCalls();
+  private final AdmissionControl admission;
+  private final PendingCalls calls;
   private final ForwardedCalls forwarded;
   private final ProposalBatcher proposals = new ProposalBatcher();
   private final AtomicInteger enoughWrites = new AtomicInteger();
@@ -131,6 +132,8 @@ public final class EventLoop implements EventQueue {
     this.onFatal = onFatal;
     this.executor = new SerialExecutor<>(carrier, MAX_BATCH, this::turn);
     this.components = outlets.apply(this);
+    this.admission = new AdmissionControl(new LogProgress(raft, components.applier()));
+    this.calls = new PendingCalls(admission::expire);
     this.replicas = monitor.apply(this);
   }
 
@@ -305,13 +308,14 @@ public final class EventLoop implements EventQueue {
       components.membership().connectInitialPeers();
     }
     long now = clock.nanoTime();
+    admission.observe(now);
     int crowdBefore = crowd;
     List<Ticket> reads = new ArrayList<>();
     List<LoopEvent.StatusRequest> statusRequests = new ArrayList<>();
     for (LoopEvent event : batch) {
       switch (event) {
         case PendingCall call -> {
-          if (take(call, now)) {
+          if (take(call, now) && admission.admit(call, now)) {
             sort(call, reads);
           }
         }
@@ -330,6 +334,7 @@ public final class EventLoop implements EventQueue {
         case LoopEvent.PhaseChange phaseChange -> publish(phaseChange);
       }
     }
+    admission.release(now, call -> sort(call, reads));
     crowd = Math.max(calls.size(), crowdBefore - (crowdBefore + 3) / 4);
     if (forwarded.areDue(now) && stopped == null) {
       passOn(reads);
@@ -608,6 +613,7 @@ public final class EventLoop implements EventQueue {
   /// would only join the held proposals, or the reads that wait for the next ReadIndex round.
   private void scheduleNextTurn(long now) {
     long due = Math.min(raft.nextDeadline(), Math.min(calls.sweepDue(), replicas.nextDeadline()));
+    due = Math.min(due, admission.nextDeadline(now));
     boolean readsWait = stopped == null && crowd >= MANY_CALLS && raft.load().pendingReads() > 0;
     if (readsWait) {
       due = Math.min(due, now + MAX_READ_DEFERRAL_NANOS);
@@ -661,6 +667,7 @@ public final class EventLoop implements EventQueue {
     lifecycle.ended(Condition.Phase.STOPPING, why.getCause());
     calls.stop(why);
     forwarded.clear();
+    admission.clear();
     replicas.guard().flush();
   }
 

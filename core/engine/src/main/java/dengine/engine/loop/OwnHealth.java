@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether this node's state can be trusted, from the comparisons of its digests and from
@@ -121,7 +122,13 @@ final class OwnHealth {
     outvoted.remove(peer);
     if (dispute != null) {
       List<Integer> others = dispute.differing().stream().filter(it -> it != peer).toList();
-      dispute = new Result(dispute.index(), dispute.verdict(), dispute.matching(), others);
+      dispute =
+          new Result(
+              dispute.index(),
+              dispute.verdict(),
+              dispute.matching(),
+              others,
+              dispute.incomparable());
     }
   }
 
@@ -131,7 +138,9 @@ final class OwnHealth {
       return;
     }
     origin.compared(result, membership);
-    result.matching().forEach(peer -> outvoted.computeIfPresent(peer, laterThan(result.index())));
+    // A peer that has been upgraded since it was outvoted has no chance to match.
+    Stream.concat(result.matching().stream(), result.incomparable().stream())
+        .forEach(peer -> outvoted.computeIfPresent(peer, laterThan(result.index())));
     if (result.verdict() == Verdict.OUTVOTED) {
       wrongAt(result.index(), "that of the majority", now);
     } else if (result.verdict() == Verdict.AGREES && origin.isWitness()) {
@@ -183,10 +192,12 @@ final class OwnHealth {
   }
 
   /// A repair does not wait for a majority: the other voters may be down, may run a release without
-  /// digests, or may all be suspects or unconfirmed copies.
+  /// digests, or may all be suspects or unconfirmed copies. During an upgrade of the application,
+  /// none of them may have a digest that can be compared.
   private boolean verifiesRepair(Result result) {
+    boolean answered = !result.matching().isEmpty() || !result.incomparable().isEmpty();
     return result.matching().stream().anyMatch(this::isSoundWitness)
-        || (!result.matching().isEmpty() && result.differing().isEmpty());
+        || (answered && result.differing().isEmpty());
   }
 
   private boolean isSound(int peer) {

@@ -48,6 +48,18 @@ final class PendingCalls {
   /// thread sees that this node does not lead any more.
   private final List<LeadershipTransfer> transferred = new ArrayList<>();
 
+  private final Expiry expiry;
+
+  /// Ends a call whose deadline has passed, or moves that deadline.
+  @FunctionalInterface
+  interface Expiry {
+    void expire(PendingCall call, long now);
+  }
+
+  PendingCalls(Expiry expiry) {
+    this.expiry = expiry;
+  }
+
   /// Takes a write or a read; returns whether there is anything to do for it.
   boolean take(PendingCall call, long now) {
     if (now >= call.deadline()) {
@@ -182,7 +194,7 @@ final class PendingCalls {
       sweepDue = Long.MAX_VALUE;
       for (PendingCall call : outstanding) {
         if (now >= call.deadline() && !call.isDone()) {
-          call.fail(call.expired());
+          expiry.expire(call, now);
         }
       }
       outstanding.removeIf(PendingCall::isDone);

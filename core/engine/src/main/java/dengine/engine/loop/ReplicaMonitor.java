@@ -12,8 +12,10 @@ import dengine.engine.replica.Health;
 import dengine.engine.replica.OriginStore;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
+import dengine.engine.replica.SnapshotTurn;
 import dengine.engine.replica.StateOrigin;
 import dengine.engine.replica.SupportedVersions;
+import dengine.engine.snapshot.SnapshotTaker;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.MetaStore.Quarantine;
 import dengine.engine.spi.Placement;
@@ -36,8 +38,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Exchanges [PeerReport]s with all members, passes them to [VersionNegotiation], [OwnHealth],
-/// [Repair], [CommitGuard] and [LeaderPlacement], and publishes the result. Owned by the event
-/// loop, unless a method says otherwise.
+/// [Repair], [CommitGuard], [LeaderPlacement], [SnapshotTurns] and [TimeRecorder], and publishes
+/// the result. Owned by the event loop, unless a method says otherwise.
 public final class ReplicaMonitor {
 
   private static final long REPORT_NANOS = 1_000_000_000;
@@ -79,6 +81,8 @@ public final class ReplicaMonitor {
   private final ReplicaFeed feed;
   private final CommitGuard guard;
   private final OriginStore origins;
+  private final SnapshotTurns turns;
+  private final TimeRecorder time;
 
   private StateOrigin.Stored storedOrigin;
   private boolean comparesDigests;
@@ -110,7 +114,9 @@ public final class ReplicaMonitor {
     this.clock = clock;
     this.policy = policy;
     this.supported = new SupportedVersions(machine);
-    this.digests = new DigestComparison(self);
+    this.digests = new DigestComparison(self, supported::mayHaveOtherDigests);
+    this.turns = new SnapshotTurns(self, reports);
+    this.time = new TimeRecorder(raft, loop, reports, machine.usesClusterTime());
     this.versions = new VersionNegotiation(self, raft, supported, reports, !policy.autoUpgrade);
     this.own = new OwnHealth(self, reports);
     this.successors = new Successors(raft, reports, policy.electionTimeout);
@@ -223,7 +229,15 @@ public final class ReplicaMonitor {
 
   /// This node is about to stop, so its successor must not hand the leadership back.
   void leave() {
+    if (!leaving) {
+      time.leave(!announcedDrain);
+    }
     leaving = true;
+  }
+
+  /// See [TimeRecorder#isRecorded]. Any thread.
+  public boolean hasRecordedTime() {
+    return time.isRecorded();
   }
 
   /// The state machine cannot read its state. Any thread.
@@ -336,6 +350,8 @@ public final class ReplicaMonitor {
     if (report.health() != Health.QUARANTINED && !guard.excludes(from)) {
       digests.compare(from, report, raft.membership()).forEach(this::compared);
     }
+    turns.reported(from, report.snapshotTurn(), now);
+    time.reported(before, report);
     if (report.neededIndex() > 0) {
       repair.help(from, report, now);
     }
@@ -361,7 +377,7 @@ public final class ReplicaMonitor {
 
   /// When [#endTurn] has work even if nothing happens.
   long nextDeadline() {
-    return Math.min(reportDue, guard.nextDeadline());
+    return Math.min(reportDue, Math.min(guard.nextDeadline(), turns.nextDeadline()));
   }
 
   /// Draws the conclusions from a turn, and sends the reports that are due.
@@ -388,6 +404,8 @@ public final class ReplicaMonitor {
     guard.endTurn(now);
     successors.endTurn(now);
     placement.endTurn(now);
+    time.endTurn();
+    boolean turnChanged = updateSnapshotTurn(now);
     boolean changed =
         own.health() != announced
             || repair.neededIndex() != announcedNeed
@@ -401,9 +419,24 @@ public final class ReplicaMonitor {
     if (due) {
       feed.notifySubscribers();
     }
-    if (due || changed) {
+    if (due || changed || turnChanged) {
       announce();
     }
+  }
+
+  /// Returns whether the peers have to be told.
+  private boolean updateSnapshotTurn(long now) {
+    SnapshotTaker taker = loop.components().snapshots().taker();
+    SnapshotTurn before = turns.announced();
+    if (before == SnapshotTurn.NONE && taker.turn() == SnapshotTurn.NONE) {
+      return false;
+    }
+    List<Integer> members = raft.membership().members();
+    if (turns.update(taker.turn(), members, now)) {
+      taker.grantTurn();
+      var unused = turns.update(taker.turn(), members, now);
+    }
+    return turns.announced() != before;
   }
 
   private void storeOrigin() {
@@ -487,11 +520,12 @@ public final class ReplicaMonitor {
             acknowledgedBy(to),
             !policy.syncsBeforeAcknowledging
                 && its.map(PeerReport::acknowledged).filter(this::hasLost).isPresent(),
-            digests.latest(),
-            digests.at(its.map(PeerReport::latest).orElse(List.of())),
+            digests.latestFor(its),
+            digests.repliesFor(its),
             loop.components().applier().applied(),
             new PeerReport.Candidacy(policy.placement, declinesToLead(), hearsQuorum()),
-            guard.terms());
+            guard.terms(),
+            turns.announced());
     loop.components().transport().send(to, report.toMessage());
   }
 

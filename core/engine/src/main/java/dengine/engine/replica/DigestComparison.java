@@ -6,8 +6,10 @@ import dengine.raft.Membership;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 
 /// Compares this node's recent checkpoints with the digests that peers reported for the same
 /// indexes. Owned by the event loop.
@@ -30,22 +32,33 @@ public final class DigestComparison {
   ///
   /// @param matching the peers with this node's digest
   /// @param differing the peers with another one
+  /// @param incomparable the peers with another one that proves nothing, because they run another
+  ///     release of the application
   public record Result(
-      long index, Verdict verdict, List<Integer> matching, List<Integer> differing) {}
+      long index,
+      Verdict verdict,
+      List<Integer> matching,
+      List<Integer> differing,
+      List<Integer> incomparable) {}
 
   /// A node's digest at one index.
   ///
   /// @param counts whether it counts towards a majority. That of a suspect does not, nor does that
   ///     of an [unconfirmed copy][StateOrigin]
-  private record Vote(long digest, boolean counts) {}
+  /// @param otherRelease whether only a match with this node's digest means anything
+  private record Vote(long digest, boolean counts, boolean otherRelease) {}
 
   private final int self;
+  private final Predicate<PeerReport> isOtherRelease;
 
   /// By index and then by node. Each has this node's own digest.
   private final TreeMap<Long, TreeMap<Integer, Vote>> digests = new TreeMap<>();
 
-  public DigestComparison(int self) {
+  /// @param isOtherRelease whether the sender of a report may have another digest for the same
+  ///     state
+  public DigestComparison(int self, Predicate<PeerReport> isOtherRelease) {
     this.self = self;
+    this.isOtherRelease = isOtherRelease;
   }
 
   /// Whether the nodes with a property are a majority of the voters, in both halves of a joint
@@ -62,7 +75,7 @@ public final class DigestComparison {
   /// Adds a checkpoint of this node, which may have had another digest at that index before.
   public Result add(Checkpoint own, Membership membership) {
     TreeMap<Integer, Vote> known = digests.computeIfAbsent(own.index(), unused -> new TreeMap<>());
-    known.put(self, new Vote(own.digest(), true));
+    known.put(self, new Vote(own.digest(), true, false));
     if (digests.size() > MAX_CHECKPOINTS) {
       digests.pollFirstEntry();
     }
@@ -79,8 +92,30 @@ public final class DigestComparison {
     digests.values().forEach(known -> known.remove(peer));
   }
 
+  /// The checkpoints to report to a peer: this node's newest ones.
+  ///
+  /// @param peer its last report
+  public List<Checkpoint> latestFor(Optional<PeerReport> peer) {
+    return peer.filter(this::misjudges).isPresent() ? List.of() : latest();
+  }
+
+  /// The checkpoints to report to a peer in response to its own.
+  ///
+  /// @param peer its last report
+  public List<Checkpoint> repliesFor(Optional<PeerReport> peer) {
+    List<Checkpoint> asked = peer.map(PeerReport::latest).orElse(List.of());
+    boolean onlyMatches = peer.filter(this::misjudges).isPresent();
+    return at(asked).stream().filter(own -> !onlyMatches || asked.contains(own)).toList();
+  }
+
+  /// Release 0.3.0 counts every difference. It would leave service as soon as a majority runs
+  /// another release of the application, so it is told only of the digests that match.
+  private boolean misjudges(PeerReport peer) {
+    return isOtherRelease.test(peer) && peer.release().startsWith("0.3.");
+  }
+
   /// This node's newest checkpoints, oldest first.
-  public List<Checkpoint> latest() {
+  private List<Checkpoint> latest() {
     return digests.descendingKeySet().stream()
         .limit(PeerReport.MAX_CHECKPOINTS)
         .map(this::own)
@@ -89,7 +124,7 @@ public final class DigestComparison {
   }
 
   /// This node's checkpoints at the indexes of a peer's, as far as it has them.
-  public List<Checkpoint> at(List<Checkpoint> asked) {
+  private List<Checkpoint> at(List<Checkpoint> asked) {
     return asked.stream()
         .map(Checkpoint::index)
         .filter(digests::containsKey)
@@ -112,7 +147,7 @@ public final class DigestComparison {
       for (Checkpoint checkpoint : checkpoints) {
         TreeMap<Integer, Vote> known = digests.get(checkpoint.index());
         if (known != null) {
-          known.put(peer, new Vote(checkpoint.digest(), counts));
+          known.put(peer, new Vote(checkpoint.digest(), counts, isOtherRelease.test(report)));
           results.put(checkpoint.index(), judge(checkpoint.index(), known, membership));
         }
       }
@@ -124,15 +159,26 @@ public final class DigestComparison {
     long own = requireNonNull(known.get(self)).digest();
     List<Integer> matching = new ArrayList<>();
     List<Integer> differing = new ArrayList<>();
-    known.forEach((node, vote) -> (vote.digest() == own ? matching : differing).add(node));
+    List<Integer> incomparable = new ArrayList<>();
+    Map<Integer, Long> counted = new TreeMap<>();
+    known.forEach(
+        (node, vote) -> {
+          if (vote.digest() != own && vote.otherRelease()) {
+            incomparable.add(node);
+            return;
+          }
+          (vote.digest() == own ? matching : differing).add(node);
+          if (vote.counts()) {
+            counted.put(node, vote.digest());
+          }
+        });
     matching.remove(Integer.valueOf(self));
     Verdict verdict =
-        known.values().stream()
-            .filter(Vote::counts)
-            .filter(vote -> isMajority(membership, node -> vote.equals(known.get(node))))
+        counted.values().stream()
+            .filter(digest -> isMajority(membership, node -> digest.equals(counted.get(node))))
             .findFirst()
-            .map(vote -> vote.digest() == own ? Verdict.AGREES : Verdict.OUTVOTED)
+            .map(digest -> digest == own ? Verdict.AGREES : Verdict.OUTVOTED)
             .orElse(Verdict.UNDECIDED);
-    return new Result(index, verdict, matching, differing);
+    return new Result(index, verdict, matching, differing, incomparable);
   }
 }

@@ -36,6 +36,7 @@ import java.util.regex.Pattern;
 ///     node that is behind can compare too
 /// @param applied the index of the last entry that the sender has applied
 /// @param committed the terms of the sender's committed entries; none from release 0.3.0
+/// @param snapshotTurn always [SnapshotTurn#NONE] from release 0.3.0
 public record PeerReport(
     String release,
     ClusterVersion newest,
@@ -54,7 +55,8 @@ public record PeerReport(
     List<Checkpoint> replies,
     long applied,
     Candidacy candidacy,
-    LogTerms committed) {
+    LogTerms committed,
+    SnapshotTurn snapshotTurn) {
 
   /// The maximum number of checkpoints in each list.
   public static final int MAX_CHECKPOINTS = 8;
@@ -106,6 +108,8 @@ public record PeerReport(
     out.put((byte) name.length).put(name).putInt(newest.engine()).putInt(newest.stateMachine());
     int flags = (holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0);
     flags |= (candidacy.drained ? 16 : 0) | (candidacy.hearsQuorum ? 32 : 0);
+    flags |= snapshotTurn == SnapshotTurn.WAITING ? 64 : 0;
+    flags |= snapshotTurn == SnapshotTurn.SAVING ? 128 : 0;
     out.put((byte) (flags | (unconfirmedCopy ? 4 : 0) | (unreadable ? 8 : 0)));
     out.put((byte) HEALTH_CODES.indexOf(health)).putLong(agreedIndex).putInt(repairs);
     out.putLong(suspicion).putLong(heardSuspicion).putLong(neededIndex);
@@ -160,7 +164,15 @@ public record PeerReport(
             Placement.received(Byte.toUnsignedInt(in.get()), text(in)),
             (flags & 16) != 0,
             (flags & 32) != 0),
-        in.hasRemaining() ? LogTerms.read(in) : LogTerms.NONE);
+        in.hasRemaining() ? LogTerms.read(in) : LogTerms.NONE,
+        snapshotTurn(flags));
+  }
+
+  private static SnapshotTurn snapshotTurn(int flags) {
+    if ((flags & 128) != 0) {
+      return SnapshotTurn.SAVING;
+    }
+    return (flags & 64) != 0 ? SnapshotTurn.WAITING : SnapshotTurn.NONE;
   }
 
   private static String text(ByteBuffer in) {

@@ -23,9 +23,11 @@ public final class SupportedVersions {
   private final StateMachine machine;
   private final ClusterVersion newest;
   private final int oldest;
+  private final boolean digestDependsOnRelease;
 
   public SupportedVersions(StateMachine machine) {
     this.machine = machine;
+    this.digestDependsOnRelease = machine.digestDependsOnRelease();
     this.oldest = machine.oldestVersion();
     if (oldest < 1 || oldest > machine.newestVersion()) {
       throw new IllegalArgumentException(
@@ -88,6 +90,11 @@ public final class SupportedVersions {
                   + " snapshot on every node")
               .formatted(version.stateMachine(), oldest));
     }
+  }
+
+  /// Whether the sender of a report may have another digest than this node for the same state.
+  public boolean mayHaveOtherDigests(PeerReport peer) {
+    return digestDependsOnRelease && peer.newest().stateMachine() != newest.stateMachine();
   }
 
   /// Whether a command may enter the log of a cluster with this version.

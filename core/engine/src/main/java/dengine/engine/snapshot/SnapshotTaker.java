@@ -1,9 +1,11 @@
 package dengine.engine.snapshot;
 
 import dengine.engine.NodeException;
+import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.apply.Applier;
 import dengine.engine.memory.MemoryShare;
+import dengine.engine.replica.SnapshotTurn;
 import dengine.engine.snapshot.ThrottledOutputStream.Pace;
 import dengine.engine.spi.DigestMismatchException;
 import dengine.engine.spi.Execution;
@@ -12,6 +14,7 @@ import dengine.engine.spi.OutdatedViewException;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StateMachine;
+import dengine.raft.Entry;
 import dengine.raft.Event;
 import dengine.raft.Position;
 import dengine.raft.Refusal;
@@ -25,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 /// Takes snapshots when the policy says so or on request, one at a time and in two phases: the
 /// applier takes a view of the state between two batches, and this worker writes the view to
 /// disk, on a dedicated thread.
+///
+/// If taking a view pauses the state machine, an automatic snapshot first waits for this node's
+/// [turn][#turn].
 ///
 /// Between snapshots, the worker also runs the [Scrubber].
 ///
@@ -47,12 +54,23 @@ public final class SnapshotTaker implements Applier.Progress {
   /// So many views in a row may turn out to be outdated before that counts as a failure.
   private static final int MAX_OUTDATED_VIEWS = 3;
 
+  /// A snapshot stops waiting for its turn when the log has grown to this many times the threshold,
+  /// or the default threshold if that is higher.
+  private static final int MAX_THRESHOLDS_WAITED = 4;
+
+  /// How often a snapshot that waits for its turn checks the size of the log.
+  private static final long TURN_CHECK_NANOS = 100_000_000;
+
+  private static final long NOOP_BYTES = new Entry(1, 1, 0, Entry.Kind.NOOP, new byte[0]).size();
   private static final long FIRST_RETRY = 1_000_000_000L;
   private static final long LAST_RETRY = 300_000_000_000L;
 
   private final SnapshotContext node;
   private final Execution.Worker worker;
   private final Scrubber scrubber;
+  private final boolean takesTurns;
+  private final boolean usesClusterTime;
+  private final AtomicReference<SnapshotTurn> turn = new AtomicReference<>(SnapshotTurn.NONE);
 
   private final ConcurrentLinkedQueue<CompletableFuture<Snapshot>> requests =
       new ConcurrentLinkedQueue<>();
@@ -103,6 +121,8 @@ public final class SnapshotTaker implements Applier.Progress {
 
   SnapshotTaker(String name, SnapshotContext node, Execution execution) {
     this.node = node;
+    this.takesTurns = node.machine().pausesForSnapshot();
+    this.usesClusterTime = node.machine().usesClusterTime();
     this.lastAt = node.clock().nanoTime();
     this.policy = node.options().policy();
     this.scrubber = new Scrubber(node, mismatch -> onMismatch.accept(mismatch));
@@ -145,6 +165,19 @@ public final class SnapshotTaker implements Applier.Progress {
   public void renew() {
     renewalRequested.set(true);
     worker.wake();
+  }
+
+  /// Whether a snapshot pauses the state machine, or waits to do so. The event loop gets a tick
+  /// whenever the worker changes this. Any thread.
+  public SnapshotTurn turn() {
+    return turn.get();
+  }
+
+  /// Starts the snapshot that is waiting for its turn, if there is one. Any thread.
+  public void grantTurn() {
+    if (turn.compareAndSet(SnapshotTurn.WAITING, SnapshotTurn.SAVING)) {
+      worker.wake();
+    }
   }
 
   /// Verifies the state against its digest, unless taking a snapshot does that anyway.
@@ -292,6 +325,7 @@ public final class SnapshotTaker implements Applier.Progress {
     Applier.@Nullable ViewResult view = viewResults.poll();
     if (view != null) {
       viewRequested = false;
+      setTurn(SnapshotTurn.NONE);
       finish(view);
     }
     if (viewRequested) {
@@ -301,11 +335,43 @@ public final class SnapshotTaker implements Applier.Progress {
     long now = node.clock().nanoTime();
     long next = setThresholds(now);
     boolean due = isDue(now) || renewing || renewalRequested.get();
-    if (!requests.isEmpty() || (due && !unsupported && backoff.isOver(now))) {
+    boolean wanted = due && !unsupported && backoff.isOver(now);
+    if (!requests.isEmpty() || (wanted && !mustWaitForTurn())) {
       requestView();
       return Long.MAX_VALUE;
     }
+    if (wanted) {
+      return waitForTurn(now);
+    }
+    setTurn(SnapshotTurn.NONE);
     return Math.min(next, scrubber.work(now));
+  }
+
+  private boolean mustWaitForTurn() {
+    SnapshotPolicy standard = SnapshotOptions.DEFAULT.policy();
+    return takesTurns
+        && turn.get() != SnapshotTurn.SAVING
+        && mayGrow(appliedIndex - lastIndex, policy.maxEntries(), standard.maxEntries())
+        && mayGrow(appliedBytes - lastBytes, policy.maxBytes(), standard.maxBytes());
+  }
+
+  private static boolean mayGrow(long log, long threshold, long defaultThreshold) {
+    return log / MAX_THRESHOLDS_WAITED < Math.max(threshold, defaultThreshold);
+  }
+
+  private long waitForTurn(long now) {
+    wakeAtIndex = Long.MAX_VALUE;
+    wakeAtBytes = Long.MAX_VALUE;
+    if (turn.compareAndSet(SnapshotTurn.NONE, SnapshotTurn.WAITING)) {
+      node.loop().post(new Event.Tick(), false);
+    }
+    return now + TURN_CHECK_NANOS;
+  }
+
+  private void setTurn(SnapshotTurn next) {
+    if (takesTurns && turn.getAndSet(next) != next) {
+      node.loop().post(new Event.Tick(), false);
+    }
   }
 
   /// A snapshot received from a peer counts like one taken here.
@@ -342,7 +408,11 @@ public final class SnapshotTaker implements Applier.Progress {
   }
 
   private boolean isDue(long now) {
-    return policy.isDue(appliedIndex - lastIndex, appliedBytes - lastBytes, now - lastAt)
+    long entries = appliedIndex - lastIndex;
+    long bytes = appliedBytes - lastBytes;
+    // The entries that keep an idle machine's time are not worth rewriting its state every hour.
+    boolean idle = usesClusterTime && bytes == entries * NOOP_BYTES;
+    return policy.isDue(entries, bytes, idle ? 0 : now - lastAt)
         || node.unreadable().containsNewest(appliedIndex);
   }
 
@@ -365,6 +435,7 @@ public final class SnapshotTaker implements Applier.Progress {
 
   private void requestView() {
     viewRequested = true;
+    setTurn(SnapshotTurn.SAVING);
     wakeAtIndex = Long.MAX_VALUE;
     wakeAtBytes = Long.MAX_VALUE;
     for (CompletableFuture<Snapshot> next = requests.poll(); next != null; next = requests.poll()) {

@@ -95,6 +95,14 @@ public interface StateMachine extends AutoCloseable {
     return Long.MAX_VALUE;
   }
 
+  /// Whether the state depends on [Batch#time] even while there is no [#nextDeadline]; false by
+  /// default. Cluster time continues from the last entry after a restart. So if this returns true,
+  /// an idle leader appends an entry every 10 s, and whenever a node stops gracefully. A crash of
+  /// all nodes then loses about 10 s of cluster time at most. Called when the node starts.
+  default boolean usesClusterTime() {
+    return false;
+  }
+
   /// The size and the quota of the state. While the state is full on the leader or on any other
   /// voter, the leader rejects commands that would make it larger; see [#growth]. Called often and
   /// from any thread, so it must be cheap.
@@ -120,13 +128,21 @@ public interface StateMachine extends AutoCloseable {
   }
 
   /// Captures a point-in-time view of the state for a snapshot, between two batches. Later batches
-  /// must not change the view. Called on the apply thread, so it must return within milliseconds.
-  /// Slow work belongs in [View#writeTo], which runs concurrently with later batches.
+  /// must not change the view. Called on the apply thread, so it must return within milliseconds,
+  /// unless the machine [pauses for snapshots][#pausesForSnapshot]. Slow work belongs in
+  /// [View#writeTo], which runs concurrently with later batches.
   ///
   /// @return empty (the default) if this machine does not support snapshots: then the log keeps all
   ///     entries, and a node can join only if it can catch up from the log alone
   default Optional<View> view() {
     return Optional.empty();
+  }
+
+  /// Whether [#view] may take long, because it copies the state; false by default. The nodes then
+  /// take turns for their automatic snapshots, so that they do not all stop applying entries at
+  /// once. A requested snapshot does not wait for its turn. Called when the node starts.
+  default boolean pausesForSnapshot() {
+    return false;
   }
 
   /// Replaces the state with the contents of a snapshot. Called on the apply thread. Readers see
@@ -264,6 +280,13 @@ public interface StateMachine extends AutoCloseable {
   /// @return empty (the default) if the nodes should not compare their states
   default OptionalLong digest() {
     return OptionalLong.empty();
+  }
+
+  /// Whether equal states may have different digests in releases with a different [#newestVersion],
+  /// even under the same [#setVersion]; false by default. If so, a node ignores that its [#digest]
+  /// differs from that of such a release. A match still counts. Called when the node starts.
+  default boolean digestDependsOnRelease() {
+    return false;
   }
 
   /// Gives the machine a way to report that it cannot read its state. The node then hands over

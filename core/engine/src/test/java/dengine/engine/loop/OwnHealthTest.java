@@ -8,6 +8,7 @@ import dengine.engine.replica.Health;
 import dengine.engine.replica.LogTerms;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
+import dengine.engine.replica.SnapshotTurn;
 import dengine.engine.spi.Placement;
 import dengine.fixtures.TestSeed;
 import dengine.raft.ClusterVersion;
@@ -16,6 +17,7 @@ import dengine.raft.Message;
 import dengine.raft.Position;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -23,9 +25,11 @@ final class OwnHealthTest {
 
   private static final Membership THREE = Membership.of(1, 2, 3);
   private static final long SECOND = 1_000_000_000L;
+  private static final ClusterVersion OTHER_APPLICATION = new ClusterVersion(2, 3);
 
   private final PeerReports reports = new PeerReports();
-  private final DigestComparison digests = new DigestComparison(1);
+  private final DigestComparison digests =
+      new DigestComparison(1, report -> report.newest().equals(OTHER_APPLICATION));
   private final OwnHealth own = new OwnHealth(1, reports);
 
   @Test
@@ -366,6 +370,63 @@ final class OwnHealthTest {
     }
   }
 
+  @Test
+  void aMajorityOfAnotherReleaseNeitherOutvotesNorDisputes() {
+    checkpoint(10, 666);
+
+    hear(2, ofOtherApplication("0.4.0", new Checkpoint(10, 7)));
+    hear(3, ofOtherApplication("0.4.0", new Checkpoint(10, 7)));
+    own.tick(6 * SECOND);
+
+    assertThat(own.health()).isEqualTo(Health.NOT_COMPARED);
+    assertThat(own.origin().isDisputed()).isFalse();
+  }
+
+  @Test
+  void aMatchWithAnotherReleaseCountsAndADifferenceAccusesNobody() {
+    checkpoint(10, 7);
+
+    hear(2, ofOtherApplication("0.4.0", new Checkpoint(10, 7)));
+    hear(3, ofOtherApplication("0.4.0", new Checkpoint(10, 666)));
+
+    assertThat(own.health()).isEqualTo(Health.AGREES);
+    assertThat(own.isOutvoted(3)).isFalse();
+  }
+
+  @Test
+  void aRepairEndsAmongPeersOfAnotherReleaseButTheCopyStaysUnconfirmed() {
+    own.quarantined("unreadable");
+    own.origin().copied(2, 9);
+    own.restored(true);
+    checkpoint(10, 666);
+    assertThat(own.mayServe()).isFalse();
+
+    hear(2, ofOtherApplication("0.4.0", new Checkpoint(10, 7)));
+    hear(3, ofOtherApplication("0.4.0", new Checkpoint(10, 7)));
+
+    assertThat(own.mayServe()).isTrue();
+    assertThat(own.origin().isWitness()).isFalse();
+  }
+
+  @Test
+  void anOlderEngineWithAnotherApplicationIsToldOnlyOfMatches() {
+    Checkpoint same = new Checkpoint(9, 1);
+    checkpoint(9, 1);
+    checkpoint(10, 666);
+
+    var older = Optional.of(ofOtherApplication("0.3.0", same, new Checkpoint(10, 7)));
+    var current = Optional.of(ofOtherApplication("0.4.0", same, new Checkpoint(10, 7)));
+
+    assertThat(digests.latestFor(older)).isEmpty();
+    assertThat(digests.repliesFor(older)).containsExactly(same);
+    assertThat(digests.latestFor(current)).hasSize(2);
+    assertThat(digests.repliesFor(current)).hasSize(2);
+  }
+
+  private static PeerReport ofOtherApplication(String release, Checkpoint... latest) {
+    return Reports.of(release, OTHER_APPLICATION, SnapshotTurn.NONE, latest);
+  }
+
   private void checkpoint(long index, long digest) {
     own.compared(digests.add(new Checkpoint(index, digest), THREE), THREE, 0);
   }
@@ -402,7 +463,8 @@ final class OwnHealthTest {
         List.of(),
         0,
         new PeerReport.Candidacy(Placement.DEFAULT, false, true),
-        LogTerms.NONE);
+        LogTerms.NONE,
+        SnapshotTurn.NONE);
   }
 
   private static PeerReport report(Health health, long heard, Checkpoint... latest) {
@@ -429,6 +491,7 @@ final class OwnHealthTest {
         List.of(),
         5,
         new PeerReport.Candidacy(new Placement(7, "east"), true, false),
-        LogTerms.NONE.with(new Position(5, 1)));
+        LogTerms.NONE.with(new Position(5, 1)),
+        SnapshotTurn.WAITING);
   }
 }

@@ -20,7 +20,7 @@ final class PendingCallsTest {
   private static final Membership THIRD = Membership.of(1, 3);
   private static final Membership JOINT = new Membership(List.of(1, 3), List.of(1, 2), List.of());
 
-  private final PendingCalls calls = new PendingCalls();
+  private final PendingCalls calls = new PendingCalls((call, unused) -> call.fail(call.expired()));
 
   @Test
   void aMembershipChangeEndsWithTheFirstCommittedConfigurationThatIsNotJoint() {

@@ -9,11 +9,13 @@ import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.RecordedEvents;
+import dengine.engine.replica.SnapshotTurn;
 import dengine.engine.spi.OutdatedViewException;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageException;
 import dengine.engine.testing.SteppedExecution;
+import dengine.raft.Entry;
 import dengine.raft.Event;
 import dengine.raft.Membership;
 import dengine.raft.Position;
@@ -498,11 +500,88 @@ final class SnapshotTakerTest {
     assertThat(throttled).isCompleted();
   }
 
+  @Test
+  void aSnapshotThatPausesTheMachineWaitsForItsTurn() {
+    SnapshotTaker taker = start(new SnapshotPolicy.Entries(10), new TypedMachine());
+    taker.applied(10, 0);
+    threads.pass(Duration.ofSeconds(1));
+    assertThat(asked).isEmpty();
+    assertThat(taker.turn()).isEqualTo(SnapshotTurn.WAITING);
+
+    taker.grantTurn();
+    threads.settle();
+    assertThat(taker.turn()).isEqualTo(SnapshotTurn.SAVING);
+    giveView(10);
+
+    assertThat(indexes()).containsExactly(10L);
+    assertThat(taker.turn()).isEqualTo(SnapshotTurn.NONE);
+  }
+
+  @Test
+  void aRequestedSnapshotDoesNotWaitButIsAnnounced() {
+    SnapshotTaker taker = start(new SnapshotPolicy.Entries(10), new TypedMachine());
+    taker.applied(10, 0);
+    threads.settle();
+
+    var unused = taker.request();
+    threads.settle();
+
+    assertThat(asked).hasSize(1);
+    assertThat(taker.turn()).isEqualTo(SnapshotTurn.SAVING);
+  }
+
+  @Test
+  void aSnapshotStopsWaitingForItsTurnWhenTheLogGetsTooLong() {
+    SnapshotTaker taker = start(SnapshotOptions.DEFAULT.policy(), new TypedMachine());
+    taker.applied(399_999, 0);
+    threads.pass(Duration.ofSeconds(1));
+    assertThat(asked).isEmpty();
+
+    taker.applied(400_000, 0);
+    threads.pass(Duration.ofSeconds(1));
+
+    assertThat(asked).hasSize(1);
+  }
+
+  @Test
+  void entriesThatOnlyKeepTheTimeCauseNoSnapshotByAge() {
+    long noop = new Entry(1, 1, 0, Entry.Kind.NOOP, new byte[0]).size();
+    SnapshotTaker taker = start(new SnapshotPolicy.Age(Duration.ofHours(1)), new TypedMachine());
+    taker.applied(360, 360 * noop);
+    threads.pass(Duration.ofHours(2));
+    assertThat(taker.turn()).isEqualTo(SnapshotTurn.NONE);
+
+    taker.applied(361, 361 * noop + 5);
+    threads.settle();
+
+    assertThat(taker.turn()).isEqualTo(SnapshotTurn.WAITING);
+  }
+
+  /// Has the traits of an application's machine.
+  private static final class TypedMachine implements StateMachine {
+    @Override
+    public void apply(Batch batch) {}
+
+    @Override
+    public boolean pausesForSnapshot() {
+      return true;
+    }
+
+    @Override
+    public boolean usesClusterTime() {
+      return true;
+    }
+  }
+
   private SnapshotTaker start(SnapshotPolicy policy) {
+    return start(policy, unused -> {});
+  }
+
+  private SnapshotTaker start(SnapshotPolicy policy, StateMachine machine) {
     SnapshotOptions options =
         SnapshotOptions.DEFAULT.withPolicy(policy).withRetention(2, 0, 0).withWriting(64 << 10);
     SnapshotContext node =
-        new SnapshotContext(1, store, unused -> {}, options, threads, events, counters, unreadable);
+        new SnapshotContext(1, store, machine, options, threads, events, counters, unreadable);
     SnapshotTaker taker = new SnapshotTaker("snapshot", node, threads);
     taker.start(
         callback -> {

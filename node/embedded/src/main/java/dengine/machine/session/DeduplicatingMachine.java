@@ -270,6 +270,22 @@ public final class DeduplicatingMachine implements StateMachine {
   }
 
   @Override
+  public boolean usesClusterTime() {
+    return inner.usesClusterTime();
+  }
+
+  @Override
+  public boolean pausesForSnapshot() {
+    return inner.pausesForSnapshot();
+  }
+
+  /// An application's digest is usually a sum of hash codes, which changes with any new field.
+  @Override
+  public boolean digestDependsOnRelease() {
+    return true;
+  }
+
+  @Override
   public int newestVersion() {
     return inner.newestVersion();
   }

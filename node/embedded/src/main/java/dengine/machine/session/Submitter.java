@@ -10,10 +10,12 @@ import java.util.LinkedHashMap;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Numbers one node's commands, and retries each of them until it is applied or its deadline
-/// passes. [DeduplicatingMachine] skips the extra copies.
+/// passes. [DeduplicatingMachine] skips the extra copies. The node rejects the commands that its
+/// state machine is too far behind for, see [Node#attempt].
 ///
 /// Every call has at least one attempt in flight, and the last one to end retries or ends the call,
 /// so this class needs no timer. Thread-safe: the instance's monitor guards the pending calls, and
@@ -23,8 +25,9 @@ public final class Submitter {
   /// The most commands that may follow the oldest pending one. It bounds the size of a session.
   public static final int MAX_PENDING = 1 << 16;
 
-  /// How long the first attempt may take. A new leader or a broken connection causes a retry at
-  /// once, so this only matters when a message is lost without notice. It doubles with each retry.
+  /// How long the first attempt may take to commit. A new leader or a broken connection causes a
+  /// retry at once, so this only matters when a message is lost without notice. It doubles with
+  /// each retry.
   private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final int MAX_DOUBLINGS = 4;
@@ -40,6 +43,9 @@ public final class Submitter {
 
     /// This node's term when the latest attempt was sent; the maximum until it is sent.
     long attemptTerm = Long.MAX_VALUE;
+
+    /// Whether the node still holds an attempt back, which will go to a leader that is yet to come.
+    volatile BooleanSupplier isHeld = () -> false;
 
     /// Whether an attempt that has ended may be in the log.
     boolean mayBeWritten;
@@ -135,18 +141,22 @@ public final class Submitter {
 
   private void send(Call call, int attempt) {
     long now = node().clock().nanoTime();
-    long timeout = Math.min(call.deadline - now, ATTEMPT_NANOS << Math.min(attempt, MAX_DOUBLINGS));
+    long patience = ATTEMPT_NANOS << Math.min(attempt, MAX_DOUBLINGS);
+    long due = now + Math.min(call.deadline - now, patience);
     byte[] command;
+    boolean urgent;
     synchronized (this) {
       if (!pending.containsKey(call.number)) {
         return;
       }
       call.attemptTerm = node().role().term();
       command = call.command;
+      urgent = call.mayBeWritten || call.attemptsInFlight > 1;
     }
-    Completion ended = (verdict, failure) -> attemptEnded(call, now + timeout, verdict, failure);
+    Completion ended = (verdict, failure) -> attemptEnded(call, due, verdict, failure);
     try {
-      node().proposeViaLeader(command, Duration.ofNanos(timeout), ended);
+      Duration timeout = Duration.ofNanos(call.deadline - now);
+      call.isHeld = node().attempt(command, timeout, Duration.ofNanos(patience), urgent, ended);
     } catch (Exception thrown) { // from the state machine's estimate of the command's size
       String why = "the state machine rejected the command: " + thrown;
       ended.ended(null, new NodeException.Refused(new Refusal.Invalid(why)));
@@ -193,7 +203,7 @@ public final class Submitter {
   /// The failure of a call whose last copy was skipped, or null to retry it.
   private @Nullable NodeException skipped(Call call, @Nullable Object verdict) {
     if (verdict == Verdict.DUPLICATE) {
-      return new NodeException.OutcomeUnknown(
+      return new NodeException.ResultUnavailable(
           "the command was applied, but its result is unknown because this node received it as part"
               + " of a snapshot; do not submit it again");
     }
@@ -217,6 +227,10 @@ public final class Submitter {
     boolean timedOut = failure instanceof NodeException.DeadlinePassed && now - due >= 0;
     if ((unknown || timedOut) && call.deadline - now > 0) {
       return null;
+    }
+    if (failure instanceof NodeException.ResultUnavailable) {
+      // The entry is committed, but the sessions may have skipped it.
+      return new NodeException.OutcomeUnknown(String.valueOf(failure.getMessage()));
     }
     if (unknown || !call.mayBeWritten) {
       return failure;
@@ -246,7 +260,7 @@ public final class Submitter {
     appliedTerm = term;
     synchronized (this) {
       for (Call call : pending.values()) {
-        if (call.attemptTerm < term) {
+        if (call.attemptTerm < term && !call.isHeld.getAsBoolean()) {
           retry(call);
         }
       }

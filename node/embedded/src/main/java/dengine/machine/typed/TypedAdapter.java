@@ -308,6 +308,22 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   }
 
   @Override
+  public boolean pausesForSnapshot() {
+    return true;
+  }
+
+  /// A machine can only learn the time by overriding [SimpleStateMachine#advance].
+  @Override
+  public boolean usesClusterTime() {
+    try {
+      return prototype.getClass().getMethod("advance", long.class, long.class).getDeclaringClass()
+          != SimpleStateMachine.class;
+    } catch (NoSuchMethodException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  @Override
   public int newestVersion() {
     return prototype.newestVersion();
   }

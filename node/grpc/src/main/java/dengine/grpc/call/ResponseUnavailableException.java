@@ -1,10 +1,9 @@
 package dengine.grpc.call;
 
-import dengine.api.OutcomeUnknownException;
+import dengine.api.ResultUnavailableException;
 
-/// Marks an [OutcomeUnknownException] whose write was applied, but whose response cannot be
-/// delivered. A protocol must not report it with a code that invites a retry. It is the cause of
-/// that exception, because the released exception types cannot gain a subtype.
+/// Marks a [ResultUnavailableException] whose response would not be available for a retry either.
+/// A protocol must not report it with a code that invites one. It is the cause of that exception.
 public final class ResponseUnavailableException extends Exception {
 
   private static final long serialVersionUID = 1L;
@@ -14,7 +13,7 @@ public final class ResponseUnavailableException extends Exception {
   }
 
   /// The exception for the caller, with this marker as its cause.
-  public static OutcomeUnknownException afterWrite(String message) {
-    return new OutcomeUnknownException(message, new ResponseUnavailableException());
+  public static ResultUnavailableException afterWrite(String message) {
+    return new ResultUnavailableException(message, new ResponseUnavailableException());
   }
 }

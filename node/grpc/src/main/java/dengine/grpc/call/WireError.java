@@ -3,6 +3,7 @@ package dengine.grpc.call;
 import com.google.gson.JsonObject;
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.ClusterVersionException;
 import dengine.api.CompactedException;
 import dengine.api.DEngineException;
 import dengine.api.EngineStoppedException;
@@ -14,6 +15,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.PermissionDeniedException;
 import dengine.api.QuotaExceededException;
 import dengine.api.RateLimitedException;
+import dengine.api.ResultUnavailableException;
 import dengine.api.SnapshotFailedException;
 import dengine.engine.spi.StorageException;
 import dengine.proto.error.ErrorCode;
@@ -88,7 +90,9 @@ public record WireError(Failure failure, boolean inBody, Status.Code status) {
               Status.Code.RESOURCE_EXHAUSTED,
               hints.setRetryAfterMs(Math.max(1, e.retryAfter().toMillis())));
       case ClusterUnavailableException e ->
-          rejected(ErrorCode.CLUSTER_UNAVAILABLE, true, Status.Code.UNAVAILABLE, hints);
+          rejected(ErrorCode.CLUSTER_UNAVAILABLE, true, Status.Code.UNAVAILABLE, hints)
+              .with(
+                  details -> details.setClusterVersionTooOld(e instanceof ClusterVersionException));
       case CompactedException e ->
           rejected(ErrorCode.STALE_OPERATION, false, Status.Code.OUT_OF_RANGE, hints)
               .with(details -> details.setOldestRevision(e.oldestRevision()));
@@ -102,7 +106,9 @@ public record WireError(Failure failure, boolean inBody, Status.Code status) {
       case SnapshotFailedException e ->
           rejected(ErrorCode.STORAGE_IO_ERROR, false, Status.Code.FAILED_PRECONDITION, hints);
       case OutcomeUnknownException e ->
-          unknown(ErrorCode.CONNECTION_TIMEOUT, Status.Code.DEADLINE_EXCEEDED, hints);
+          unknown(ErrorCode.CONNECTION_TIMEOUT, Status.Code.DEADLINE_EXCEEDED, hints)
+              .with(
+                  details -> details.setResultUnavailable(e instanceof ResultUnavailableException));
       // The engine throws it only for commands that certainly are in no log. So a rolling restart
       // leaves no outcome unknown.
       case ClosedException e ->

@@ -359,7 +359,7 @@ public final class CallDispatcher {
       if (call.command.isWrite() && call.isRetryable() && !call.mayHaveLostReads()) {
         call.sentBefore = true;
         call.rejections++;
-        call.unknownOutcomes++;
+        call.unknownOutcome(failure);
         tryLater(call, Duration.ZERO);
         return;
       }

@@ -2,10 +2,12 @@ package dengine.client.connection;
 
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.ClusterVersionException;
 import dengine.api.DEngineException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
+import dengine.api.ResultUnavailableException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -69,6 +71,9 @@ final class PendingCall<T> {
 
   private @Nullable RejectedException lastRejection;
 
+  /// The failure of an attempt that is known to have been applied.
+  private @Nullable DEngineException applied;
+
   PendingCall(ClientCommand<T> command, Duration timeout, long now) {
     this.command = command;
     this.timeout = timeout;
@@ -115,6 +120,14 @@ final class PendingCall<T> {
         || (isRetryable() && TransactionCommand.readsNothing(command.message().getTransaction()));
   }
 
+  /// An attempt has failed, and is retried. Another node may still have the result.
+  void unknownOutcome(DEngineException why) {
+    unknownOutcomes++;
+    if (why instanceof ResultUnavailableException) {
+      applied = why;
+    }
+  }
+
   void rejected(RejectedException why) {
     rejections++;
     lastRejection = why;
@@ -126,13 +139,16 @@ final class PendingCall<T> {
   /// @param connectionErrors why servers cannot be reached; empty if they can
   DEngineException expired(String connectionErrors) {
     String within = " within " + timeout.toMillis() + " ms";
+    if (applied != null) {
+      return applied;
+    }
     if (sent || sentBefore) {
       return command.isWrite()
           ? new OutcomeUnknownException("the write was sent, but no response arrived" + within)
           : new ClusterUnavailableException("the read got no response" + within);
     }
     RejectedException rejection = lastRejection;
-    if (rejection instanceof RateLimitedException) {
+    if (rejection instanceof RateLimitedException || rejection instanceof ClusterVersionException) {
       return rejection;
     }
     if (rejection == null && heldBack) {

@@ -2,6 +2,7 @@ package dengine.client.connection;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.ClusterVersionException;
 import dengine.api.CompactedException;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
@@ -13,6 +14,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.PermissionDeniedException;
 import dengine.api.QuotaExceededException;
 import dengine.api.RateLimitedException;
+import dengine.api.ResultUnavailableException;
 import dengine.api.SnapshotFailedException;
 import dengine.proto.error.ErrorMetadata;
 import dengine.proto.v1.Failure;
@@ -34,6 +36,9 @@ public final class WireErrors {
   static DEngineException toException(Failure failure, boolean write) {
     ErrorMetadata hints = failure.getMetadata();
     String message = failure.getMessage();
+    if (write && failure.getResultUnavailable()) {
+      return new ResultUnavailableException(message);
+    }
     if (failure.getOutcome() != Failure.Outcome.OUTCOME_REJECTED) {
       String detail = message + " (" + failure.getCode() + ")";
       return write ? new OutcomeUnknownException(detail) : new ClusterUnavailableException(detail);
@@ -57,7 +62,10 @@ public final class WireErrors {
       case PROPOSE_FAILED ->
           new MembershipChangeRefusedException(Reason.WOULD_LOSE_QUORUM, message);
       case STORAGE_IO_ERROR -> new SnapshotFailedException(message);
-      default -> new ClusterUnavailableException(message);
+      default ->
+          failure.getClusterVersionTooOld()
+              ? new ClusterVersionException(message)
+              : new ClusterUnavailableException(message);
     };
   }
 

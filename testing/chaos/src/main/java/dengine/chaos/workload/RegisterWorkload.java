@@ -351,7 +351,7 @@ public final class RegisterWorkload {
       pending.answer(new Answer.Unknown());
       return false;
     } catch (DEngineException unknown) {
-      if (unknown.getClass() != OutcomeUnknownException.class) {
+      if (!(unknown instanceof OutcomeUnknownException)) {
         unexpectedFailures.add(unknown.toString());
       }
       pending.answer(new Answer.Unknown());

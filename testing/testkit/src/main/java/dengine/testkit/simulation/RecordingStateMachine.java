@@ -132,6 +132,21 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   }
 
   @Override
+  public boolean usesClusterTime() {
+    return machine.usesClusterTime();
+  }
+
+  @Override
+  public boolean pausesForSnapshot() {
+    return machine.pausesForSnapshot();
+  }
+
+  @Override
+  public boolean digestDependsOnRelease() {
+    return machine.digestDependsOnRelease();
+  }
+
+  @Override
   public int newestVersion() {
     return machine.newestVersion();
   }

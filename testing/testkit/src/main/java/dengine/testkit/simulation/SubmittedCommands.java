@@ -109,7 +109,7 @@ final class SubmittedCommands {
 
   /// Whether this failure says that the command was applied and only its result is unknown.
   static boolean saysApplied(NodeException failure) {
-    return String.valueOf(failure.getMessage()).startsWith("the command was applied");
+    return failure instanceof NodeException.ResultUnavailable;
   }
 
   /// Opens the session of a starting node.

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.ClusterVersionException;
 import dengine.api.Operation;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
@@ -67,7 +68,7 @@ final class OlderMembersTest {
 
     assertThat(engines.getFirst().store().timeLeft(Bytes.of("k"))).isPositive();
     assertThatThrownBy(() -> client.commit(TRANSACTION))
-        .isInstanceOf(ClusterUnavailableException.class)
+        .isInstanceOf(ClusterVersionException.class)
         .hasMessageContainingAll("cluster version 1.1 is too old", "node 3");
     assertThatThrownBy(() -> client.leases().grant(Duration.ofHours(1)))
         .hasMessageContaining("cluster version 1.1 is too old");
