@@ -2,6 +2,7 @@ package dengine.embedded;
 
 import static dengine.embedded.FilteredCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dengine.api.ReadPolicy;
@@ -38,6 +39,10 @@ final class ReplicaFailoverTest {
     var leader = cluster.node(cluster.node(1).waitReady(LONG).id());
     var follower = cluster.node(leader.nodeId() % 3 + 1);
     var successor = cluster.node(follower.nodeId() % 3 + 1);
+    // An idle node would have fewer commands in flight at once. These leave the state unchanged.
+    for (int i = 0; i < 20; i++) {
+      assertThatThrownBy(() -> follower.submit("exception")).hasMessageContaining("not this word");
+    }
     // The follower can forward commands and hear of a new leader, but it cannot catch up.
     cluster.filter =
         (from, to, message) ->
@@ -56,7 +61,8 @@ final class ReplicaFailoverTest {
 
     leader.transferLeadership(successor.nodeId());
     cluster.clock.resume();
-    await().until(() -> successor.status().lastIndex() > firstOfNextTerm);
+    await().until(() -> follower.submitter().retried() >= WORDS.size());
+    await().until(() -> successor.status().lastIndex() >= firstOfNextTerm + WORDS.size());
     cluster.filter = (unused, ignored, unused2) -> true;
     leader.close();
 
