@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.lang.System.Logger;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -170,7 +171,7 @@ public final class SnapshotTaker implements Applier.Progress {
   /// Whether a snapshot pauses the state machine, or waits to do so. The event loop gets a tick
   /// whenever the worker changes this. Any thread.
   public SnapshotTurn turn() {
-    return turn.get();
+    return Objects.requireNonNull(turn.get());
   }
 
   /// Starts the snapshot that is waiting for its turn, if there is one. Any thread.

@@ -1,5 +1,6 @@
 package dengine.grpc.call;
 
+import dengine.api.OutcomeUnknownException;
 import dengine.api.ResultUnavailableException;
 
 /// Marks a [ResultUnavailableException] whose response would not be available for a retry either.
@@ -13,7 +14,7 @@ public final class ResponseUnavailableException extends Exception {
   }
 
   /// The exception for the caller, with this marker as its cause.
-  public static ResultUnavailableException afterWrite(String message) {
+  public static OutcomeUnknownException afterWrite(String message) {
     return new ResultUnavailableException(message, new ResponseUnavailableException());
   }
 }

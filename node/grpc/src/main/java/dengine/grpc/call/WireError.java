@@ -89,10 +89,7 @@ public record WireError(Failure failure, boolean inBody, Status.Code status) {
               true,
               Status.Code.RESOURCE_EXHAUSTED,
               hints.setRetryAfterMs(Math.max(1, e.retryAfter().toMillis())));
-      case ClusterUnavailableException e ->
-          rejected(ErrorCode.CLUSTER_UNAVAILABLE, true, Status.Code.UNAVAILABLE, hints)
-              .with(
-                  details -> details.setClusterVersionTooOld(e instanceof ClusterVersionException));
+      case ClusterUnavailableException e -> unavailable(e, hints);
       case CompactedException e ->
           rejected(ErrorCode.STALE_OPERATION, false, Status.Code.OUT_OF_RANGE, hints)
               .with(details -> details.setOldestRevision(e.oldestRevision()));
@@ -105,10 +102,7 @@ public record WireError(Failure failure, boolean inBody, Status.Code status) {
           };
       case SnapshotFailedException e ->
           rejected(ErrorCode.STORAGE_IO_ERROR, false, Status.Code.FAILED_PRECONDITION, hints);
-      case OutcomeUnknownException e ->
-          unknown(ErrorCode.CONNECTION_TIMEOUT, Status.Code.DEADLINE_EXCEEDED, hints)
-              .with(
-                  details -> details.setResultUnavailable(e instanceof ResultUnavailableException));
+      case OutcomeUnknownException e -> unknown(e, hints);
       // The engine throws it only for commands that certainly are in no log. So a rolling restart
       // leaves no outcome unknown.
       case ClosedException e ->
@@ -116,6 +110,11 @@ public record WireError(Failure failure, boolean inBody, Status.Code status) {
       case EngineStoppedException e ->
           unknown(ErrorCode.STORAGE_IO_ERROR, Status.Code.UNAVAILABLE, hints);
     };
+  }
+
+  private static WireError unavailable(ClusterUnavailableException e, ErrorMetadata.Builder hints) {
+    return rejected(ErrorCode.CLUSTER_UNAVAILABLE, true, Status.Code.UNAVAILABLE, hints)
+        .with(details -> details.setClusterVersionTooOld(e instanceof ClusterVersionException));
   }
 
   private static WireError denied(PermissionDeniedException e, ErrorMetadata.Builder hints) {
@@ -138,6 +137,11 @@ public record WireError(Failure failure, boolean inBody, Status.Code status) {
       ErrorCode code, boolean inBody, Status.Code status, ErrorMetadata.Builder hints) {
     return new WireError(
         failure(Failure.Outcome.OUTCOME_REJECTED, code, status, hints), inBody, status);
+  }
+
+  private static WireError unknown(OutcomeUnknownException e, ErrorMetadata.Builder hints) {
+    return unknown(ErrorCode.CONNECTION_TIMEOUT, Status.Code.DEADLINE_EXCEEDED, hints)
+        .with(details -> details.setResultUnavailable(e instanceof ResultUnavailableException));
   }
 
   private static WireError unknown(
