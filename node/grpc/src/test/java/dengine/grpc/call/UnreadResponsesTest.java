@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import dengine.api.Bytes;
 import dengine.api.KeyValue;
-import dengine.api.OutcomeUnknownException;
+import dengine.api.ResultUnavailableException;
 import dengine.api.Values;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
@@ -83,7 +83,7 @@ final class UnreadResponsesTest {
 
     RuntimeException rejection = new UnreadResponses(memory).new Charge(null).take(LARGE);
 
-    assertThat(rejection).isInstanceOf(OutcomeUnknownException.class);
+    assertThat(rejection).isInstanceOf(ResultUnavailableException.class);
   }
 
   @Test
