@@ -1,5 +1,6 @@
 package dengine.embedded;
 
+import dengine.api.ResultUnavailableException;
 import dengine.api.Admin;
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
@@ -170,6 +171,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   /// @throws RejectedException if the command was not applied and never will be: it is too large or
   ///     cannot be encoded, the node is overloaded, the cluster's version is too old for it, or no
   ///     leader accepted it in time
+  /// @throws ResultUnavailableException if the command was applied, but its result is lost
   /// @throws OutcomeUnknownException if the command may have been applied, or may still be, at most
   ///     once. Submitting it again makes a new command
   /// @throws ClosedException if the replica is closed
@@ -245,7 +247,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     if (failure != null) {
       DEngineException exception = errors.toException(failure);
       Optional<Throwable> stopped = node().condition().cause();
-      throw exception instanceof OutcomeUnknownException && stopped.isPresent()
+      throw exception instanceof OutcomeUnknownException && !(exception instanceof ResultUnavailableException) && stopped.isPresent()
           ? new OutcomeUnknownException(
               "the node stopped while the command was pending: " + stopped.get().getMessage(),
               stopped.get())

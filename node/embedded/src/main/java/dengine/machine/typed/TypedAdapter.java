@@ -332,6 +332,21 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   }
 
   @Override
+  public boolean pausesForSnapshot() {
+    return !(prototype instanceof TimedMachine timed && timed.hasView());
+  }
+
+  @Override
+  public boolean usesClusterTime() {
+    try {
+      return prototype instanceof TimedMachine || prototype.getClass().getMethod("advance", long.class, long.class).getDeclaringClass()
+          != SimpleStateMachine.class;
+    } catch (NoSuchMethodException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  @Override
   public int newestVersion() {
     return prototype.newestVersion();
   }
