@@ -1,110 +1,125 @@
 package dengine.spring;
 
 import static dengine.spring.DEngineProperties.invalid;
-import static java.util.Objects.requireNonNullElse;
 
-import dengine.api.InvalidRequestException;
-import dengine.recipes.ServiceRegistration;
-import dengine.recipes.ServiceRegistry;
-import java.net.InetAddress;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.availability.ReadinessState;
 import org.springframework.cloud.client.serviceregistry.AutoServiceRegistration;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.core.env.Environment;
 
-/// Registers the application for service discovery while its web server runs. In the default phase,
-/// it starts after the web server and stops before the graceful shutdown. It reads the port from
-/// `local.server.port`, because the web server's event has different packages in Spring Boot 3.5
-/// and 4.
-final class AutoRegistration implements AutoServiceRegistration, SmartLifecycle {
+/// Registers the application for service discovery while its web server runs, it accepts traffic
+/// and it is healthy. In the default phase, it starts after the web server and stops before the
+/// graceful shutdown.
+final class AutoRegistration
+    implements AutoServiceRegistration,
+        SmartLifecycle,
+        ApplicationListener<AvailabilityChangeEvent<?>> {
 
   private static final System.Logger LOG = System.getLogger(AutoRegistration.class.getName());
 
-  private final ServiceRegistry registry;
-  private final DEngineProperties.Discovery settings;
-  private final Environment environment;
-  private volatile @Nullable Runnable stopping;
+  private final CloudServiceRegistry registry;
+  private final LocalRegistration registration;
+  private final ApplicationHealth health;
+  private final Duration healthInterval;
 
+  // Guarded by `this`, so that concurrent events and checks leave the latest condition.
+  private boolean ready;
+  private boolean broken;
+
+  /// Null unless this is running.
+  private @Nullable HealthMonitor monitor;
+
+  /// @param healthInterval zero to ignore the health
+  /// @param ready the readiness until the first event
   AutoRegistration(
-      ServiceRegistry registry, DEngineProperties.Discovery settings, Environment environment) {
-    try {
-      this.registry = registry.withTimeToLive(settings.timeToLive());
-    } catch (InvalidRequestException rejected) {
-      throw invalid("dengine.discovery.time-to-live", settings.timeToLive(), rejected);
+      CloudServiceRegistry registry,
+      LocalRegistration registration,
+      ApplicationHealth health,
+      Duration healthInterval,
+      boolean ready) {
+    if (healthInterval.isNegative()) {
+      throw invalid(
+          "dengine.discovery.health-interval",
+          healthInterval,
+          "permitted: more than 0, or 0 to ignore the health");
     }
-    this.settings = settings;
-    this.environment = environment;
+    this.registry = registry;
+    this.registration = registration;
+    this.health = health;
+    this.healthInterval = healthInterval;
+    this.ready = ready;
   }
 
   @Override
   public void start() {
-    String application = environment.getProperty("spring.application.name", "");
-    String service = requireNonNullElse(settings.serviceName(), application);
-    int serverPort = environment.getProperty("local.server.port", Integer.class, -1);
-    if (service.isBlank() || (settings.port() == null && serverPort <= 0)) {
+    boolean named = !registration.getServiceId().isBlank();
+    if (!named || !registration.hasPort()) {
       String reason =
-          service.isBlank()
-              ? "spring.application.name is not set"
-              : "no web server is listening, so there is no address to register";
+          named
+              ? "no web server is listening, so there is no address to register"
+              : "spring.application.name is not set";
       LOG.log(System.Logger.Level.INFO, "event=registration-skipped reason=\"{0}\"", reason);
       return;
     }
-    InstanceAddress address = address(requireNonNullElse(settings.port(), serverPort));
-    String id = requireNonNullElse(settings.instanceId(), address.host() + ":" + address.port());
-    BackgroundTasks tasks = new BackgroundTasks("dengine-registration");
-    CompletableFuture<ServiceRegistration> registration = new CompletableFuture<>();
-    // Also closes a registration that succeeds only after the stop.
-    Runnable deregister =
-        () -> {
-          var unused = registration.thenAccept(ServiceRegistration::close);
-        };
-    stopping = () -> tasks.close(deregister);
-    tasks.retry(
-        "not-registered service=" + service,
-        () -> {
-          registration.complete(registry.register(service, id, address.format()));
-          LOG.log(System.Logger.Level.INFO, "event=registered service={0} id={1}", service, id);
-        });
+    registration.condition(InstanceStatus.OUT_OF_SERVICE);
+    try {
+      registry.register(registration);
+    } catch (IllegalArgumentException rejected) {
+      String address = registration.getHost() + ":" + registration.getPort();
+      throw invalid("dengine.discovery.host and .port", address, rejected);
+    }
+    synchronized (this) {
+      monitor = new HealthMonitor(health, healthInterval, this::update);
+      update();
+    }
   }
 
-  private InstanceAddress address(int port) {
-    Binder binder = Binder.get(environment);
-    InetAddress bound = binder.bind("server.address", InetAddress.class).orElse(null);
-    String host =
-        bound == null || bound.isAnyLocalAddress()
-            ? environment.getProperty("spring.cloud.client.ip-address", "localhost")
-            : bound.getHostAddress();
-    Map<String, String> ssl =
-        binder.bind("server.ssl", Bindable.mapOf(String.class, String.class)).orElse(Map.of());
-    boolean secure = binder.bind("server.ssl.enabled", Boolean.class).orElse(!ssl.isEmpty());
-    InstanceAddress address =
-        new InstanceAddress(
-            requireNonNullElse(settings.secure(), secure),
-            requireNonNullElse(settings.host(), host),
-            port,
-            settings.metadata());
-    try {
-      return InstanceAddress.parse(address.format()); // callers would skip an invalid one
-    } catch (IllegalArgumentException rejected) {
-      throw invalid("dengine.discovery.host and .port", address.host() + ":" + port, rejected);
+  @Override
+  public synchronized void onApplicationEvent(AvailabilityChangeEvent<?> event) {
+    if (event.getState() instanceof ReadinessState readiness) {
+      ready = readiness == ReadinessState.ACCEPTING_TRAFFIC;
+    } else if (event.getState() instanceof LivenessState liveness) {
+      broken = liveness == LivenessState.BROKEN;
     }
+    update();
+  }
+
+  private synchronized void update() {
+    if (monitor == null) {
+      return;
+    }
+    if (broken) {
+      registration.condition(InstanceStatus.DOWN);
+    } else if (!ready) {
+      registration.condition(InstanceStatus.OUT_OF_SERVICE);
+    } else if (healthInterval.isZero()) {
+      registration.condition(InstanceStatus.UP);
+    } else {
+      monitor.start(); // not sooner, because failures during the warm-up would delay it
+      registration.condition(monitor.verdict());
+    }
+    registry.refresh(registration);
   }
 
   @Override
   public void stop() {
-    Runnable running = stopping;
-    stopping = null;
+    HealthMonitor running;
+    synchronized (this) {
+      running = monitor;
+      monitor = null;
+    }
     if (running != null) {
-      running.run();
+      registry.deregister(registration);
+      running.close();
     }
   }
 
   @Override
-  public boolean isRunning() {
-    return stopping != null;
+  public synchronized boolean isRunning() {
+    return monitor != null;
   }
 }

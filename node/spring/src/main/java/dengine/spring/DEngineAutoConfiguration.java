@@ -5,10 +5,12 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 
 /// The base auto-configuration, which applies to every application that uses the starter.
 @AutoConfiguration
@@ -34,11 +36,11 @@ final class DEngineAutoConfiguration {
   @ConditionalOnMissingClass("dengine.embedded.EmbeddedEngine")
   static final class EngineIsMissing implements BeanPostProcessor {
 
-    EngineIsMissing(DEngineProperties properties) {
-      DEngineProperties.Embedded embedded = properties.embedded();
+    EngineIsMissing(Environment environment) {
+      String property = PropertyHasText.Directory.propertyIn(environment);
       throw DEngineProperties.invalid(
-          embedded.property(),
-          embedded.temporary() ? true : String.valueOf(embedded.directory()),
+          property,
+          Binder.get(environment).bind(property, String.class).orElse(""),
           "an embedded engine needs the dependency io.dengine:dengine, and Java 21 or newer; this"
               + " is Java "
               + Runtime.version().feature());

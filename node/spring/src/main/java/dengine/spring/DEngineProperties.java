@@ -130,14 +130,17 @@ record DEngineProperties(
     }
   }
 
-  /// A node embedded in the application's JVM.
+  /// The short properties of a node embedded in the application's JVM. They have no defaults here,
+  /// which would override the long forms of [SettingProperties] and the file.
   ///
   /// @param directory Data directory of the embedded node. Creates an EmbeddedEngine bean, or a
   ///     Replica bean if the application has a SimpleStateMachine bean. Needs io.dengine:dengine
   ///     and Java 21.
   /// @param temporary For tests. Whether the node runs alone, without a port, in a new directory
-  ///     that is deleted when the context closes. Overrides directory, node-id, members, address
-  ///     and join.
+  ///     that is deleted when the context closes. Overrides config-file, and all properties
+  ///     for members, ports and files.
+  /// @param configFile TOML file with the node's settings, which properties override. Starts an
+  ///     embedded node, like directory.
   /// @param nodeId Id of the embedded node, at least 1. Defaults to 1 in a single-node cluster.
   /// @param members Initial members of the cluster, including this node, each as id=host:port.
   ///     Defaults to a single-node cluster.
@@ -149,35 +152,35 @@ record DEngineProperties(
   ///     to the whole heap.
   /// @param autoUpgrade Whether the cluster version rises automatically once all members support a
   ///     higher one. False on any member keeps a rollback possible until Admin.upgrade() is called.
+  ///     Defaults to true.
   /// @param autoRepair Whether this node rebuilds its state from a healthy member when the state is
-  ///     corrupt or differs from the majority's. If false, the node stops instead.
-  /// @param priority Preference for this node as the leader, from 0 to 100.
+  ///     corrupt or differs from the majority's. If false, the node stops instead. Defaults to
+  ///     true.
+  /// @param priority Preference for this node as the leader, from 0 to 100. Defaults to 1.
   /// @param zone Failure domain of this node, such as a rack or an availability zone.
   record Embedded(
       @Nullable String directory,
       boolean temporary,
+      @Nullable String configFile,
       @Nullable Integer nodeId,
       @DefaultValue List<String> members,
       @Nullable String address,
       @DefaultValue List<String> join,
       @Nullable Long clusterId,
       @Nullable DataSize memory,
-      @DefaultValue("true") boolean autoUpgrade,
-      @DefaultValue("true") boolean autoRepair,
-      @DefaultValue("1") int priority,
-      @DefaultValue("") String zone) {
+      @Nullable Boolean autoUpgrade,
+      @Nullable Boolean autoRepair,
+      @Nullable Integer priority,
+      @Nullable String zone) {
 
     Embedded {
       directory = nonBlank(directory);
+      configFile = temporary ? null : nonBlank(configFile);
+      zone = nonBlank(zone);
       nodeId = temporary ? null : nodeId;
       members = temporary ? List.of() : nonBlank(members);
       address = temporary ? null : nonBlank(address);
       join = temporary ? List.of() : nonBlank(join);
-    }
-
-    /// The property that enables the embedded node.
-    String property() {
-      return temporary ? "dengine.embedded.temporary" : "dengine.embedded.directory";
     }
   }
 
@@ -224,6 +227,8 @@ record DEngineProperties(
   /// @param secure Whether callers use HTTPS. Defaults to true if server.ssl is configured.
   /// @param metadata Key-value pairs that are published with this service instance.
   /// @param timeToLive How long a crashed instance stays registered, at least 500 ms.
+  /// @param healthInterval Time between two checks of the application's health. Two failed checks
+  ///     in a row deregister the instance. 0 turns the checks off.
   record Discovery(
       @DefaultValue("false") boolean enabled,
       @Nullable String serviceName,
@@ -232,7 +237,8 @@ record DEngineProperties(
       @Nullable Integer port,
       @Nullable Boolean secure,
       @DefaultValue Map<String, String> metadata,
-      @DefaultValue("10s") Duration timeToLive) {
+      @DefaultValue("10s") Duration timeToLive,
+      @DefaultValue("5s") Duration healthInterval) {
 
     Discovery {
       serviceName = nonBlank(serviceName);
@@ -242,12 +248,14 @@ record DEngineProperties(
   }
 
   /// Rejects endpoints combined with an embedded node: each component would have to pick a client.
-  void requireNoEndpoints() {
+  ///
+  /// @param nodeProperty the property that enables the embedded node
+  void requireNoEndpoints(String nodeProperty) {
     if (!endpoints.isEmpty()) {
       throw invalid(
           "dengine.endpoints",
           String.join(",", endpoints),
-          embedded.property() + " is also set; leave one of the two empty");
+          nodeProperty + " is also set; leave one of the two empty");
     }
   }
 

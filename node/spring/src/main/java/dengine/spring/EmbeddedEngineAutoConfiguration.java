@@ -6,12 +6,16 @@ import dengine.embedded.EmbeddedClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedNode;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
 
 /// Auto-configures an embedded engine if its classes, which require Java 21, are present.
 @AutoConfiguration(after = GrpcClientAutoConfiguration.class)
@@ -19,14 +23,21 @@ import org.springframework.context.annotation.Conditional;
 final class EmbeddedEngineAutoConfiguration {
 
   @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static ConfigurationPropertiesBindHandlerAdvisor dengineLongFormExemption() {
+    return SettingProperties.LongFormExemption::new;
+  }
+
+  @Bean
   @Conditional(PropertyHasText.Directory.class)
   @ConditionalOnMissingBean(EmbeddedNode.class)
   EmbeddedEngine dengineEngine(
       DEngineProperties properties,
+      Environment environment,
       DataDirectory directory,
       ObjectProvider<EngineConfigCustomizer> customizers) {
-    properties.requireNoEndpoints();
-    return new EngineProperties(properties, directory, customizers).startEngine();
+    properties.requireNoEndpoints(PropertyHasText.Directory.propertyIn(environment));
+    return new EngineProperties(properties, environment, directory, customizers).startEngine();
   }
 
   /// A client of its own, so that a component that closes it does not stop the engine. It works on

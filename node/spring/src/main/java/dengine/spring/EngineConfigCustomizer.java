@@ -2,8 +2,8 @@ package dengine.spring;
 
 import dengine.embedded.EngineConfig;
 
-/// Customizes the embedded engine's configuration before it starts. Use it for settings that have
-/// no property. Multiple beans of this type are applied in order.
+/// Customizes the embedded engine's configuration before it starts. Use it for options that no
+/// setting can express. Multiple beans of this type are applied in order.
 ///
 /// ```java
 /// @Bean

@@ -18,7 +18,12 @@ record InstanceAddress(boolean secure, String host, int port, Map<String, String
       Pattern.compile("(?:(https?)://)?([\\w.-]+|\\[[\\w:.%]+]):(\\d{1,5})/?(?:\\?(.+))?");
 
   InstanceAddress {
-    host = host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
+    host = bracketed(host);
+  }
+
+  /// The host as in a URL, with brackets around an IPv6 address.
+  static String bracketed(String host) {
+    return host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
   }
 
   /// Throws `IllegalArgumentException` if the text has another format.

@@ -1,12 +1,14 @@
 package dengine.spring;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.StringUtils;
 
@@ -42,17 +44,33 @@ abstract class PropertyHasText extends SpringBootCondition {
 
   /// The application has an engine, in a configured directory or in a temporary one.
   static final class Directory extends PropertyHasText {
+    private static final String SHORT = "dengine.embedded.directory";
+    private static final String TEMPORARY = "dengine.embedded.temporary";
+
     Directory() {
-      super("dengine.embedded.directory");
+      super(SHORT);
+    }
+
+    /// The property that enables the embedded node; the usual one if none does.
+    static String propertyIn(Environment environment) {
+      Binder properties = Binder.get(environment);
+      if (properties.bind(TEMPORARY, Boolean.class).orElse(false)) {
+        return TEMPORARY;
+      }
+      return Stream.of(
+              SHORT, "dengine.embedded.cluster.db-root-dir", "dengine.embedded.config-file")
+          .filter(name -> StringUtils.hasText(properties.bind(name, String.class).orElse("")))
+          .findFirst()
+          .orElse(SHORT);
     }
 
     @Override
     public ConditionOutcome getMatchOutcome(
         ConditionContext context, AnnotatedTypeMetadata metadata) {
-      Binder properties = Binder.get(context.getEnvironment());
-      return properties.bind("dengine.embedded.temporary", Boolean.class).orElse(false)
-          ? ConditionOutcome.match("Property dengine.embedded.temporary is true")
-          : super.getMatchOutcome(context, metadata);
+      String property = propertyIn(context.getEnvironment());
+      return property.equals(SHORT)
+          ? super.getMatchOutcome(context, metadata)
+          : ConditionOutcome.match("Property " + property + " is set");
     }
   }
 }

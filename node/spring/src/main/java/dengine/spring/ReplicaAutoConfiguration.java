@@ -45,7 +45,7 @@ final class ReplicaAutoConfiguration {
     if (beans.getBeanNamesForType(Client.class, true, false).length == 0) {
       rejectLockProperties(Binder.get(environment));
     }
-    return new EngineProperties(properties, directory, customizers)
+    return new EngineProperties(properties, environment, directory, customizers)
         .startReplica(machine.instance());
   }
 

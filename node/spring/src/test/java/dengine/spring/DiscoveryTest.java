@@ -38,6 +38,9 @@ import org.springframework.cloud.client.discovery.health.DiscoveryClientHealthIn
 import org.springframework.cloud.client.discovery.health.DiscoveryClientHealthIndicatorProperties;
 import org.springframework.cloud.client.serviceregistry.AutoServiceRegistration;
 import org.springframework.cloud.client.serviceregistry.AutoServiceRegistrationAutoConfiguration;
+import org.springframework.cloud.client.serviceregistry.Registration;
+import org.springframework.cloud.client.serviceregistry.ServiceRegistryAutoConfiguration;
+import org.springframework.cloud.client.serviceregistry.endpoint.ServiceRegistryEndpoint;
 
 @Timeout(60)
 class DiscoveryTest {
@@ -131,6 +134,19 @@ class DiscoveryTest {
   }
 
   @Test
+  void theServiceRegistryEndpointKeepsWorkingOnAnotherRegistry() {
+    application
+        .withConfiguration(AutoConfigurations.of(ServiceRegistryAutoConfiguration.class))
+        .withPropertyValues("management.endpoints.web.exposure.include=serviceregistry")
+        .withBean("eureka", OtherServiceRegistry.class)
+        .withBean("eurekaRegistration", OtherRegistration.class)
+        .run(
+            context ->
+                assertThat(context.getBean(ServiceRegistryEndpoint.class).getStatus().getBody())
+                    .isEqualTo("other: billing"));
+  }
+
+  @Test
   void plainAddressesAreDiscoveredAndInvalidOnesSkipped() {
     try (var plain = registry.register("a/b", "1", "[::1]:80");
         var invalid = registry.register("a/b", "2", "not an address")) {
@@ -167,6 +183,35 @@ class DiscoveryTest {
                 link.mode(new LinkMode.Pass());
               });
       await().atMost(Duration.ofSeconds(15)).until(() -> registry.services().isEmpty());
+    }
+  }
+
+  static class OtherRegistration extends DefaultServiceInstance implements Registration {
+
+    OtherRegistration() {
+      super("1", "billing", "127.0.0.1", 80, false);
+    }
+  }
+
+  record OtherServiceRegistry()
+      implements org.springframework.cloud.client.serviceregistry.ServiceRegistry<Registration> {
+
+    @Override
+    public void register(Registration registration) {}
+
+    @Override
+    public void deregister(Registration registration) {}
+
+    @Override
+    public void close() {}
+
+    @Override
+    public void setStatus(Registration registration, String status) {}
+
+    @Override
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // Spring Cloud's signature
+    public <T> T getStatus(Registration registration) {
+      return (T) ("other: " + registration.getServiceId());
     }
   }
 
@@ -281,7 +326,7 @@ class DiscoveryTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"port=70000", "host=a b", "time-to-live=1ms"})
+  @ValueSource(strings = {"port=70000", "host=a b", "time-to-live=1ms", "health-interval=-1s"})
   void invalidSettingsFailTheStartup(String property) {
     application
         .withPropertyValues("dengine.discovery." + property)

@@ -1,0 +1,427 @@
+package dengine.spring;
+
+import static dengine.spring.DEngineProperties.invalid;
+import static dengine.spring.SettingProperties.PREFIX;
+import static dengine.spring.SettingProperties.property;
+
+import dengine.embedded.EngineConfig;
+import dengine.embedded.MemberAddress;
+import dengine.server.config.ConfigException;
+import dengine.server.config.Origin;
+import dengine.server.config.ServerConfig;
+import dengine.server.config.ServerConfigBuilder;
+import dengine.tls.NodeTls;
+import dengine.tls.TlsFiles;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.env.Environment;
+
+/// Merges the short properties, the long forms and the configuration file into a node's settings.
+///
+/// The starter differs from a server in four defaults: the node listens on its own address, it
+/// opens no port if it has no address, it keeps no history, and it requires TLS if it has
+/// certificates. Whether the file overrides them is known only once it has been read, so the
+/// settings are built twice.
+final class NodeSettings {
+
+  static final String DIRECTORY = "cluster.db_root_dir";
+  static final String LISTEN_ADDRESS = "cluster.listen_address";
+  static final String PATTERN = "cluster.member_pattern";
+  static final String JOIN = "cluster.join";
+  static final String HTTP_ADDRESS = "monitoring.http_address";
+
+  private static final String NODE_ID = "cluster.node_id";
+  private static final String MEMBERS = "cluster.initial_cluster";
+  private static final String TLS = "security.tls.";
+  private static final String ANY_PORT = "127.0.0.1:0";
+  private static final String CONFIG_FILE = PREFIX + "config-file";
+
+  /// The prefixes of the settings that a temporary node ignores, because they involve other
+  /// members, ports or files.
+  private static final List<String> NOT_TEMPORARY =
+      List.of(
+          NODE_ID,
+          LISTEN_ADDRESS,
+          PATTERN,
+          JOIN,
+          DIRECTORY,
+          HTTP_ADDRESS,
+          "cluster.initial_",
+          "cluster.first_ordinal",
+          "cluster.serve_clients",
+          "backup.",
+          "security.");
+
+  /// @param written the property's value, for errors
+  /// @param value the setting's value
+  private record Given(String property, String written, String value) {}
+
+  private final DEngineProperties.Embedded embedded;
+  private final String hostName;
+  private final boolean forReplica;
+
+  /// By the setting's key.
+  private final Map<String, Given> given = new LinkedHashMap<>();
+
+  /// What no setting can express.
+  private final List<UnaryOperator<EngineConfig>> adjustments = new ArrayList<>();
+
+  private final ServerConfig config;
+
+  /// @param directory null unless a short property provides it
+  NodeSettings(
+      DEngineProperties all,
+      Environment environment,
+      @Nullable Path directory,
+      boolean forReplica) {
+    this.embedded = all.embedded();
+    this.hostName = environment.getProperty("HOSTNAME", "");
+    this.forReplica = forReplica;
+    SettingProperties.read(environment)
+        .forEach(
+            (key, value) -> {
+              if (!embedded.temporary() || NOT_TEMPORARY.stream().noneMatch(key::startsWith)) {
+                given.put(key, new Given(property(key), value, value));
+              }
+            });
+    addDirectory(directory);
+    addSimpleProperties();
+    addDeadline(all.deadline());
+    addMembers();
+    all.tls().files().ifPresent(this::addTls);
+    // The HTTP port must not be compared with a listen address that is not final.
+    ServerConfig first = build(builder().set(HTTP_ADDRESS, ANY_PORT));
+    chooseAddress(first);
+    requireTls(first);
+    if (isDefault(first, "storage.history.enable")) {
+      adjustments.add(typed -> typed.toBuilder().history(false, typed.history()).build());
+    }
+    this.config = build(builder());
+  }
+
+  ServerConfig config() {
+    return config;
+  }
+
+  /// Completes the typed options that follow from [#config].
+  EngineConfig adjust(EngineConfig translated) {
+    EngineConfig adjusted = translated;
+    for (UnaryOperator<EngineConfig> adjustment : adjustments) {
+      adjusted = adjustment.apply(adjusted);
+    }
+    return adjusted;
+  }
+
+  /// The error for a failure that the first of these settings that is set has caused.
+  RuntimeException blame(RuntimeException failure, String... keys) {
+    for (String key : keys) {
+      Given source = given.get(key);
+      if (source != null) {
+        return invalid(source.property(), source.written(), failure);
+      }
+      if (embedded.configFile() != null && !isDefault(config, key)) {
+        return invalid(CONFIG_FILE, embedded.configFile(), failure);
+      }
+    }
+    return failure;
+  }
+
+  /// The error for a TLS file whose path begins the failure's message.
+  RuntimeException blameFile(RuntimeException failure) {
+    String message = String.valueOf(failure.getMessage());
+    return blame(
+        failure,
+        given.entrySet().stream()
+            .filter(one -> one.getKey().startsWith(TLS))
+            .filter(one -> message.startsWith(one.getValue().value() + ": "))
+            .map(Map.Entry::getKey)
+            .toArray(String[]::new));
+  }
+
+  /// The error that names the property of the first problem, and lists all problems.
+  RuntimeException explain(ConfigException failure) {
+    String problem = failure.problems().get(0);
+    for (Given source : given.values()) {
+      if (problem.startsWith(source.property() + ": ")) {
+        return invalid(source.property(), source.written(), failure);
+      }
+    }
+    String unset = new Origin.BuiltIn() + ": ";
+    if (problem.startsWith(unset)) {
+      return invalid(property(problem.substring(unset.length()).split(" ", 2)[0]), "", failure);
+    }
+    String file = embedded.configFile();
+    return file == null ? failure : invalid(CONFIG_FILE, file, failure);
+  }
+
+  private void addDirectory(@Nullable Path directory) {
+    if (directory != null) {
+      String path = directory.toString();
+      // A setting is stripped, but a property with a trailing blank names another directory.
+      String exact = path.equals(path.strip()) ? path : directory.toAbsolutePath() + "/";
+      add(DIRECTORY, new Given(PREFIX + "directory", path, exact));
+    } else if (!given.containsKey(DIRECTORY) && embedded.configFile() == null) {
+      // Only a replica gets here: without any of these properties, there is no engine.
+      throw invalid(
+          PREFIX + "directory",
+          "",
+          "the application has a SimpleStateMachine bean, whose replica needs a data directory");
+    }
+  }
+
+  private void addSimpleProperties() {
+    Integer id = embedded.nodeId();
+    if (id != null && id < 1) {
+      throw invalid(PREFIX + "node-id", id, "permitted: 1 or more");
+    }
+    add(NODE_ID, PREFIX + "node-id", id);
+    Long cluster = embedded.clusterId();
+    if (cluster != null) {
+      if (cluster == 0) {
+        throw invalid(PREFIX + "cluster-id", cluster, "permitted: any other number");
+      }
+      add(
+          "cluster.cluster_id",
+          new Given(PREFIX + "cluster-id", cluster.toString(), Long.toHexString(cluster)));
+    }
+    if (!embedded.join().isEmpty()) {
+      add(JOIN, PREFIX + "join", String.join(",", embedded.join()));
+    }
+    add("cluster.auto_upgrade", PREFIX + "auto-upgrade", embedded.autoUpgrade());
+    add("cluster.auto_repair", PREFIX + "auto-repair", embedded.autoRepair());
+    add("cluster.priority", PREFIX + "priority", embedded.priority());
+    add("cluster.zone", PREFIX + "zone", embedded.zone());
+  }
+
+  /// The property has a wider range than the setting.
+  private void addDeadline(@Nullable Duration deadline) {
+    if (deadline == null) {
+      return;
+    }
+    if (deadline.isNegative() || deadline.isZero()) {
+      throw invalid("dengine.deadline", deadline, "permitted: more than 0");
+    }
+    rejectLongForm("raft.general_raft_timeout_duration_in_ms", "dengine.deadline");
+    adjustments.add(typed -> typed.withDeadline(deadline));
+  }
+
+  private void addMembers() {
+    String address = embedded.address();
+    String text = String.join(",", embedded.members());
+    if (text.isEmpty()) {
+      if (address != null) {
+        MemberAddress self = MemberAddress.voter(configuredId().orElse(1), address);
+        if (!embedded.join().isEmpty() && address.matches("(0\\.0\\.0\\.0|\\[::]):.*")) {
+          // The settings reject a joining node at a wildcard, but this property permits it.
+          rejectLongForm(MEMBERS, PREFIX + "address");
+          bypassSettings(self);
+        } else {
+          addMembers(PREFIX + "address", address, List.of(self));
+        }
+      }
+      return;
+    }
+    if (!embedded.join().isEmpty()) {
+      throw invalid(
+          PREFIX + "members", text, "a joining node must set dengine.embedded.address instead");
+    }
+    if (address != null) {
+      throw invalid(
+          PREFIX + "address",
+          address,
+          "dengine.embedded.members already contains the address of this node");
+    }
+    List<MemberAddress> members =
+        embedded.members().stream().map(member -> member(member, text)).toList();
+    if (members.stream().map(MemberAddress::id).distinct().count() != members.size()) {
+      throw invalid(PREFIX + "members", text, "an id appears twice");
+    }
+    if (members.size() == 1 && configuredId().isEmpty()) {
+      add(NODE_ID, new Given(PREFIX + "members", text, String.valueOf(members.get(0).id())));
+    }
+    addMembers(PREFIX + "members", text, members);
+  }
+
+  private void addMembers(String property, String written, List<MemberAddress> members) {
+    String first = members.get(0).address();
+    if (members.size() > 1 || !(first.isEmpty() || first.endsWith(":0"))) {
+      String list =
+          members.stream().map(m -> m.id() + "=" + m.address()).collect(Collectors.joining(","));
+      add(MEMBERS, new Given(property, written, list));
+      return;
+    }
+    // The initial members need real ports, but a single node can do without that setting.
+    rejectLongForm(MEMBERS, property);
+    if (!first.isEmpty()) {
+      add(LISTEN_ADDRESS, new Given(property, written, first));
+    }
+  }
+
+  private static MemberAddress member(String member, String all) {
+    int equals = member.indexOf('=');
+    try {
+      int id = Integer.parseInt(member.substring(0, Math.max(0, equals)).trim());
+      return MemberAddress.voter(id, member.substring(equals + 1).trim());
+    } catch (IllegalArgumentException wrong) {
+      throw invalid(
+          PREFIX + "members",
+          all,
+          "\""
+              + member
+              + "\" is not a valid member; permitted: id=host:port, with an id of 1 or more");
+    }
+  }
+
+  /// The id in a property, or else in the file. The complete settings are validated later.
+  private Optional<Integer> configuredId() {
+    Given id = given.get(NODE_ID);
+    try {
+      ServerConfig alone = (id == null ? fileBuilder() : idBuilder(id)).build();
+      return isDefault(alone, NODE_ID) ? Optional.empty() : Optional.of(alone.nodeId());
+    } catch (ConfigException reportedLater) {
+      return Optional.empty();
+    }
+  }
+
+  private static ServerConfigBuilder idBuilder(Given id) {
+    return ServerConfig.builder().set(NODE_ID, id.value());
+  }
+
+  private void addTls(TlsFiles files) {
+    Map<String, Optional<Path>> byName = new LinkedHashMap<>();
+    byName.put("authority", files.authority());
+    byName.put("certificate", files.certificate());
+    byName.put("key", files.key());
+    byName.put("key_password_file", files.keyPassword());
+    boolean readable =
+        byName.values().stream().flatMap(Optional::stream).allMatch(Files::isReadable);
+    if (readable || given.keySet().stream().anyMatch(key -> key.startsWith(TLS))) {
+      byName.forEach(
+          (name, file) ->
+              add(TLS + name, "dengine.tls." + name.replace('_', '-'), file.orElse(null)));
+      return;
+    }
+    // The settings reject a missing file, but a node without a port never reads it, as in a test
+    // with the production properties. Any other node fails when it opens its port.
+    requireComplete(files);
+    adjustments.add(typed -> typed.withTls(NodeTls.required(files)));
+  }
+
+  private void requireTls(ServerConfig first) {
+    Optional<Given> file =
+        Stream.of("certificate", "authority")
+            .filter(name -> !isDefault(first, TLS + name))
+            .map(name -> given.getOrDefault(TLS + name, fromFile()))
+            .findFirst();
+    if (file.isPresent() && isDefault(first, TLS + "mode")) {
+      requireComplete(first.tls().files());
+      add(TLS + "mode", new Given(file.get().property(), file.get().written(), "require"));
+    }
+  }
+
+  private static void requireComplete(TlsFiles files) {
+    if (files.authority().isEmpty()) {
+      throw invalid(
+          "dengine.tls.authority",
+          "",
+          "an embedded node needs a CA certificate to verify other members");
+    }
+    if (files.certificate().isEmpty()) {
+      throw invalid(
+          "dengine.tls.certificate",
+          "",
+          "an embedded node needs a certificate to present to other members");
+    }
+  }
+
+  private void chooseAddress(ServerConfig first) {
+    if (embedded.members().size() > 1 && isDefault(first, NODE_ID)) {
+      throw invalid(
+          PREFIX + "node-id",
+          "",
+          "permitted: the id of this node in dengine.embedded.members, one of "
+              + first.members().stream().map(member -> member.id()).toList());
+    }
+    if (!isDefault(first, LISTEN_ADDRESS) || !isDefault(first, PATTERN)) {
+      return;
+    }
+    int self = first.nodeId();
+    if (!isDefault(first, MEMBERS)) {
+      Given source = given.getOrDefault(MEMBERS, fromFile());
+      var own = first.members().stream().filter(m -> m.id() == self).findFirst().orElseThrow();
+      add(LISTEN_ADDRESS, new Given(source.property(), source.written(), own.address().toString()));
+    } else if (first.join() != null) {
+      Given join = given.getOrDefault(JOIN, fromFile());
+      throw invalid(join.property(), join.written(), "dengine.embedded.address is missing");
+    } else {
+      bypassSettings(MemberAddress.voter(self, ""));
+    }
+  }
+
+  /// Gives the node an address that the settings cannot express. The listen address is only a
+  /// placeholder, because a node that listens on its own address follows a change of it.
+  private void bypassSettings(MemberAddress self) {
+    add(LISTEN_ADDRESS, new Given(PREFIX + "address", self.address(), ANY_PORT));
+    adjustments.add(typed -> typed.toBuilder().node(self.id(), List.of(self)).build());
+  }
+
+  private Given fromFile() {
+    return new Given(CONFIG_FILE, String.valueOf(embedded.configFile()), "");
+  }
+
+  private void add(String key, String property, @Nullable Object value) {
+    if (value != null) {
+      add(key, new Given(property, value.toString(), value.toString()));
+    }
+  }
+
+  private void add(String key, Given value) {
+    rejectLongForm(key, value.property());
+    given.put(key, value);
+  }
+
+  private void rejectLongForm(String key, String shortProperty) {
+    Given other = given.get(key);
+    if (other != null) {
+      throw invalid(
+          other.property(), other.written(), shortProperty + " sets it too; remove one of the two");
+    }
+  }
+
+  private ServerConfigBuilder fileBuilder() {
+    ServerConfigBuilder builder = ServerConfig.builder().environment(Map.of("HOSTNAME", hostName));
+    if (embedded.configFile() != null) {
+      builder.file(Path.of(embedded.configFile()));
+    }
+    return forReplica ? builder.forReplica() : builder;
+  }
+
+  private ServerConfigBuilder builder() {
+    ServerConfigBuilder builder = fileBuilder();
+    given.forEach((key, source) -> builder.set(key, source.value(), source.property()));
+    return builder;
+  }
+
+  private ServerConfig build(ServerConfigBuilder builder) {
+    try {
+      return builder.build();
+    } catch (ConfigException failure) {
+      throw explain(failure);
+    }
+  }
+
+  private static boolean isDefault(ServerConfig config, String key) {
+    return config.effective().stream()
+        .anyMatch(one -> one.key().equals(key) && one.origin() instanceof Origin.BuiltIn);
+  }
+}

@@ -1,0 +1,144 @@
+package dengine.spring;
+
+import static dengine.spring.DEngineProperties.invalid;
+
+import dengine.server.config.EffectiveSetting;
+import dengine.server.config.ServerConfig;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+/// Reads the long form of each setting: `dengine.embedded.cluster.member-pattern` for
+/// `cluster.member_pattern`. The names come from [ServerConfig], so a new setting needs no change
+/// here.
+final class SettingProperties {
+
+  static final String PREFIX = "dengine.embedded.";
+
+  private static final List<String> KEYS =
+      ServerConfig.defaults().effective().stream().map(EffectiveSetting::key).toList();
+
+  private static final Set<ConfigurationPropertyName> SECTIONS =
+      KEYS.stream()
+          .map(key -> name(key.substring(0, key.indexOf('.'))))
+          .collect(Collectors.toUnmodifiableSet());
+
+  private SettingProperties() {}
+
+  /// The property for a setting's key.
+  static String property(String key) {
+    return PREFIX + key.replace('_', '-');
+  }
+
+  /// The values by key, with commas between the elements of a list. Empty values are left out.
+  static Map<String, String> read(Environment environment) {
+    Iterable<ConfigurationPropertySource> sources = ConfigurationPropertySources.get(environment);
+    sources.forEach(SettingProperties::rejectUnknown);
+    Binder binder = Binder.get(environment);
+    Map<String, String> values = new LinkedHashMap<>();
+    for (String key : KEYS) {
+      String value = read(name(key), sources, binder);
+      if (!value.isBlank()) {
+        values.put(key, value);
+      }
+    }
+    return values;
+  }
+
+  /// The first source decides whether it is a list. Binding a path as a list would split it.
+  private static String read(
+      ConfigurationPropertyName name,
+      Iterable<ConfigurationPropertySource> sources,
+      Binder binder) {
+    for (ConfigurationPropertySource source : sources) {
+      if (source.getConfigurationProperty(name) != null) {
+        return binder.bind(name, Bindable.of(String.class)).orElse("");
+      }
+      if (source.getConfigurationProperty(name.append("[0]")) != null) {
+        return String.join(",", binder.bind(name, Bindable.listOf(String.class)).get());
+      }
+    }
+    return "";
+  }
+
+  /// Unlike Spring Boot's check, this covers environment variables and system properties.
+  private static void rejectUnknown(ConfigurationPropertySource source) {
+    if (!(source instanceof IterableConfigurationPropertySource names)) {
+      return;
+    }
+    boolean variables = source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
+    for (ConfigurationPropertyName name : names) {
+      if (isInSection(name) && !isKnown(name, variables)) {
+        // The value may be a secret that was put in the wrong place.
+        throw invalid(
+            name.toString(),
+            "(hidden)",
+            "there is no such setting; docs/configuration.md lists the settings");
+      }
+    }
+  }
+
+  private static boolean isKnown(ConfigurationPropertyName name, boolean variable) {
+    int size = name.getNumberOfElements();
+    ConfigurationPropertyName whole = name.isNumericIndex(size - 1) ? name.chop(size - 1) : name;
+    if (KEYS.stream().map(SettingProperties::name).anyMatch(whole::equals)) {
+      return true;
+    }
+    // A variable may have an underscore for each dash, which Spring Boot lists as a dot.
+    return variable
+        && (whole.equals(name("cluster.id")) // the short property cluster-id
+            || KEYS.stream().map(key -> name(key.replace('_', '.'))).anyMatch(whole::equals));
+  }
+
+  private static boolean isInSection(ConfigurationPropertyName name) {
+    return SECTIONS.stream().anyMatch(section -> section.isAncestorOf(name));
+  }
+
+  private static ConfigurationPropertyName name(String key) {
+    return ConfigurationPropertyName.of(property(key));
+  }
+
+  /// Keeps Spring Boot from rejecting the long forms, which [DEngineProperties] does not bind.
+  static final class LongFormExemption extends AbstractBindHandler {
+
+    LongFormExemption(BindHandler parent) {
+      super(parent);
+    }
+
+    @Override
+    public void onFinish(
+        ConfigurationPropertyName name,
+        Bindable<?> target,
+        BindContext context,
+        @Nullable Object result)
+        throws Exception {
+      try {
+        super.onFinish(name, target, context, result);
+      } catch (UnboundConfigurationPropertiesException unbound) {
+        Set<ConfigurationProperty> unknown =
+            unbound.getUnboundProperties().stream()
+                .filter(property -> !isInSection(property.getName()))
+                .collect(Collectors.toSet());
+        if (!unknown.isEmpty()) {
+          throw new UnboundConfigurationPropertiesException(unknown);
+        }
+      }
+    }
+  }
+}
