@@ -204,6 +204,11 @@ replicas() {
   dist/check-replicas
 }
 
+# Five Spring Boot processes with the same properties give locks to remote workers, while they fail and grow in number.
+embedded-cluster() {
+  dist/check-embedded-cluster
+}
+
 # A real Kubernetes API server on three nodes that are killed and restarted, with each store.
 kubernetes() {
   PATH=$tools/kubernetes/bin:$PATH
