@@ -8,6 +8,7 @@ import dengine.api.Lifecycle;
 import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeStatus;
+import dengine.grpc.service.RemoteService;
 import dengine.operations.ShutdownHook;
 import dengine.operations.console.StoreAccess;
 import dengine.operations.http.HttpEndpoints;
@@ -39,6 +40,11 @@ public abstract class EmbeddedNode implements AutoCloseable {
   /// What the node's ports need to serve keys; empty for another state machine. It must not refer
   /// to this object, or its loss would never be noticed.
   Optional<StoreAccess> keys() {
+    return Optional.empty();
+  }
+
+  /// Like [#keys], for a service.
+  Optional<RemoteService> remoteCallers() {
     return Optional.empty();
   }
 

@@ -73,6 +73,7 @@ final class NodeSetup {
   boolean asksToJoin = true;
   boolean autoUpgrade;
   boolean autoRepair;
+  boolean runsService;
 
   /// Adds the services that only a server has; null for an embedded node.
   @Nullable BiConsumer<EmbeddedNode, Operations> server;
@@ -110,7 +111,7 @@ final class NodeSetup {
   void checkSettings(boolean storesKeys) {
     if (fromSettings) {
       boolean servesClients = settings.serveClients().orElse(server != null);
-      UnsupportedSettings.check(settings, storesKeys, opensPort(), servesClients)
+      UnsupportedSettings.check(settings, storesKeys, runsService, opensPort(), servesClients)
           .forEach(this::warn);
     }
   }
@@ -187,6 +188,7 @@ final class NodeSetup {
             started.admin(),
             started.lifecycle(),
             started.keys(),
+            started.remoteCallers(),
             Optional.ofNullable(port).map(NodePort::grpc),
             ServerSettings.serviceOptions(running),
             port != null && fromSettings ? ServerSettings.members(running) : List.of(),

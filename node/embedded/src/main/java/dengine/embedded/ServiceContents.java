@@ -20,6 +20,7 @@ final class ServiceContents<S, E> implements NodeSetup.Contents<ServiceReplica<S
 
   ServiceContents(NodeSetup setup, ServiceTypes<S, E> types, ServiceMachine.Capacities capacities) {
     this.setup = setup;
+    setup.runsService = true;
     this.types = types;
     ServiceActivity shared = new ServiceActivity(types);
     this.activity = shared;
@@ -43,7 +44,8 @@ final class ServiceContents<S, E> implements NodeSetup.Contents<ServiceReplica<S
     var worker =
         new ServiceWorker(host.node(), setup.execution, machine, activity, inner::submitAsync);
     worker.start();
-    return new ServiceReplica<>(host, new RunningService<>(inner, types, activity, worker));
+    var service = new RunningService<>(inner, types, activity, worker);
+    return new ServiceReplica<>(host, service, new RemoteCallers(service, host, setup.execution));
   }
 
   @Override

@@ -15,6 +15,7 @@ import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
+import dengine.grpc.service.RemoteService;
 import dengine.machine.Codec;
 import dengine.machine.Service;
 import dengine.machine.service.EventCursor;
@@ -26,6 +27,7 @@ import dengine.server.config.ServerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -51,9 +53,11 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceClient<E> {
   private final RunningService<S, E> service;
   private final Replica<ServiceMachine<S, E>, ServiceEntry, Outcome> replica;
+  private final RemoteService remote;
 
-  ServiceReplica(NodeHost host, RunningService<S, E> service) {
+  ServiceReplica(NodeHost host, RunningService<S, E> service, RemoteService remote) {
     super(host);
+    this.remote = remote;
     this.service = service;
     this.replica = service.replica();
   }
@@ -201,6 +205,20 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   @Override
   FailedCalls failedCalls() {
     return replica.failedCalls();
+  }
+
+  @Override
+  Optional<RemoteService> remoteCallers() {
+    return Optional.of(remote);
+  }
+
+  /// What serves remote callers. Internal: public for the simulator, which has no sockets.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"InvalidBlockTag", "exports"})
+  public RemoteService remoteService() {
+    return remote;
   }
 
   RunningService<S, E> service() {

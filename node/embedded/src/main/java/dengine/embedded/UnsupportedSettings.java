@@ -46,14 +46,23 @@ final class UnsupportedSettings {
   /// @param opensPort false if the node has no address, or the application supplies its transport
   /// @throws ConfigException with every setting that must be removed
   static List<String> check(
-      ServerConfig config, boolean storesKeys, boolean opensPort, boolean servesClients) {
+      ServerConfig config,
+      boolean storesKeys,
+      boolean runsService,
+      boolean opensPort,
+      boolean servesClients) {
     List<String> problems = new ArrayList<>();
     List<String> warnings = new ArrayList<>(config.warnings());
     for (EffectiveSetting setting : changed(config)) {
       String key = setting.key();
       boolean needsPort =
           key.equals("security.audit_file") || (key.equals(SERVE_CLIENTS) && servesClients);
-      if (!storesKeys && (appliesOnlyToKeys(key) || (key.equals(SERVE_CLIENTS) && servesClients))) {
+      if (key.equals(SERVE_CLIENTS) && servesClients && !storesKeys && !runsService) {
+        problems.add(
+            describe(setting)
+                + ": a Replica serves no remote callers; remove it, or define the state machine as"
+                + " a Service and run it with a ServiceReplica");
+      } else if (!storesKeys && appliesOnlyToKeys(key)) {
         problems.add(
             describe(setting) + ": applies only to the key-value store; remove it for a Replica");
       } else if (needsPort && !opensPort) {

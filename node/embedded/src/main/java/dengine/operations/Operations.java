@@ -12,6 +12,8 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.service.ClientServices;
 import dengine.grpc.service.MemberServices;
+import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ServicePort;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.CallerAware;
 import dengine.operations.backup.ScheduledBackups;
@@ -41,6 +43,7 @@ public final class Operations {
   /// A running node.
   ///
   /// @param keys empty for a replica
+  /// @param service empty unless the node runs a service
   /// @param port empty if the node has no address, or the application supplied its transport
   /// @param options the defaults and limits for remote callers
   /// @param configuredMembers the members whose addresses the settings may correct
@@ -50,6 +53,7 @@ public final class Operations {
       Admin admin,
       Lifecycle lifecycle,
       Optional<StoreAccess> keys,
+      Optional<RemoteService> service,
       Optional<GrpcTransport> port,
       ServiceOptions options,
       List<ClusterMember> configuredMembers,
@@ -150,6 +154,10 @@ public final class Operations {
     if (isServer || servesClients()) {
       latency = new RequestLatency(node, settings.slowRequestThreshold());
       port.requestCounter().onCompletion(latency);
+    }
+    if (servesClients() && running.service().isPresent()) {
+      beforeNode.push(ServicePort.on(port, running.service().get(), member, running.options()));
+      return;
     }
     beforeNode.push(
         servesClients() && running.keys().isPresent()

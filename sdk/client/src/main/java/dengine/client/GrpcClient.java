@@ -171,7 +171,7 @@ public final class GrpcClient implements Client {
 
   @Override
   public Leases leases() {
-    requireNotInCallback();
+    requireNotInCallback(async.dispatcher());
     return new Leases(async);
   }
 
@@ -250,15 +250,21 @@ public final class GrpcClient implements Client {
     }
   }
 
-  private void requireNotInCallback() {
-    if (async.dispatcher().isOwnThread()) {
+  private static void requireNotInCallback(CallDispatcher dispatcher) {
+    if (dispatcher.isOwnThread()) {
       throw new IllegalStateException(
           "a blocking call in a callback would deadlock; use async() there");
     }
   }
 
   private <T> T await(Supplier<CompletableFuture<T>> call, boolean write) {
-    requireNotInCallback();
+    return await(async.dispatcher(), call, write);
+  }
+
+  /// Starts a call and waits for its result.
+  static <T> T await(
+      CallDispatcher dispatcher, Supplier<CompletableFuture<T>> call, boolean write) {
+    requireNotInCallback(dispatcher);
     try {
       return call.get().get();
     } catch (ExecutionException e) {
@@ -296,12 +302,17 @@ public final class GrpcClient implements Client {
     private Callable<char[]> password = () -> new char[0];
 
     private Builder(String endpoints) {
-      this.endpoints = ServerAddress.split(endpoints);
-      if (this.endpoints.isEmpty()) {
+      this.endpoints = parse(endpoints);
+    }
+
+    static List<String> parse(String endpoints) {
+      List<String> addresses = ServerAddress.split(endpoints);
+      if (addresses.isEmpty()) {
         throw new IllegalArgumentException(
             "endpoints = \"" + endpoints + "\", permitted: host:port, separated by commas");
       }
-      this.endpoints.forEach(Builder::check);
+      addresses.forEach(Builder::check);
+      return addresses;
     }
 
     private static void check(String endpoint) {
@@ -321,13 +332,17 @@ public final class GrpcClient implements Client {
     /// Limits the number and total size of this client's calls in flight. Further calls fail with
     /// [dengine.api.RateLimitedException]. The defaults are 100,000 calls and 256 MiB.
     public Builder maxInFlight(int calls, long bytes) {
+      checkInFlight(calls, bytes);
+      maxInFlight = calls;
+      maxInFlightBytes = bytes;
+      return this;
+    }
+
+    static void checkInFlight(int calls, long bytes) {
       if (calls < 1 || bytes < 1) {
         throw new IllegalArgumentException(
             "maxInFlight = " + calls + " calls, " + bytes + " bytes, permitted: >= 1");
       }
-      maxInFlight = calls;
-      maxInFlightBytes = bytes;
-      return this;
     }
 
     /// Turns off write deduplication, so the client opens no session in the cluster. Each write is

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// Authenticates the caller by token, or else by client certificate, and rejects calls that the
 /// caller may not make. While authentication is disabled, it only prevents non-peers from joining.
 /// A state machine without users has no administrators, so only peers may administer its cluster.
+/// Its callers go by the common name of their certificates.
 public final class CallerInterceptor implements ServerInterceptor {
 
   private static final Context.Key<Caller> CALLER = Context.key("dengine-caller");
@@ -133,6 +134,9 @@ public final class CallerInterceptor implements ServerInterceptor {
             Status.PERMISSION_DENIED.withDescription("only cluster nodes may call this method"));
       }
     }
+    if (engine == null) {
+      return startAs(caller(headers, session, now), call, headers, next);
+    }
     if (!now.isEnabled()) {
       return next.startCall(call, headers);
     }
@@ -145,6 +149,11 @@ public final class CallerInterceptor implements ServerInterceptor {
       String purpose = permission.map(one -> one.purpose(now)).orElse("call " + method);
       return end(call, now.denial(caller, purpose));
     }
+    return startAs(caller, call, headers, next);
+  }
+
+  private static <Q, R> ServerCall.Listener<Q> startAs(
+      Caller caller, ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
   }
 
@@ -156,6 +165,11 @@ public final class CallerInterceptor implements ServerInterceptor {
   }
 
   private Caller caller(Metadata headers, @Nullable SSLSession session, AccessRules rules) {
+    if (engine == null) {
+      return session == null || !trust.isClient(session)
+          ? Caller.NOBODY
+          : commonName(session).map(name -> new Caller(name, 0)).orElse(Caller.NOBODY);
+    }
     String ofEtcd = headers.get(RequestHeaders.TOKEN);
     if (ofEtcd != null) {
       return Token.verify(ofEtcd.strip(), rules, Instant.now()).orElse(Caller.NOBODY);

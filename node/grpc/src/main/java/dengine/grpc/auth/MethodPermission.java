@@ -8,6 +8,7 @@ import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
 import dengine.proto.v1.LifecycleGrpc;
+import dengine.proto.v1.ServiceGrpc;
 import dengine.proto.v1.SessionGrpc;
 import dengine.proto.v1.WatchesGrpc;
 import io.grpc.MethodDescriptor;
@@ -39,6 +40,9 @@ public record MethodPermission(Level level, boolean peers) {
         false,
         SessionGrpc.getOpenMethod(),
         WatchesGrpc.getWatchMethod(),
+        ServiceGrpc.getSubmitMethod(),
+        ServiceGrpc.getQueryMethod(),
+        ServiceGrpc.getSubscribeMethod(),
         LifecycleGrpc.getWatchStateMethod(),
         AdminGrpc.getListMembersMethod(),
         AdminGrpc.getWatchMembersMethod(),

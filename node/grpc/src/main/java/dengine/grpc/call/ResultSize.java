@@ -25,6 +25,11 @@ public final class ResultSize {
   public interface Known {
     /// Bytes of memory.
     long bytes();
+
+    /// Whether its call has changed nothing, and so may be rejected for lack of memory.
+    default boolean isRead() {
+      return false;
+    }
   }
 
   /// The bytes of memory that a result takes.

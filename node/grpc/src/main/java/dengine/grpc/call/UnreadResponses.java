@@ -51,7 +51,10 @@ public final class UnreadResponses {
         long own = memory.unread(connection);
         if (released || !memory.hasCapacityFor(own, size)) {
           boolean read =
-              result instanceof Values || result instanceof Page || result instanceof RangeResult;
+              result instanceof Values
+                  || result instanceof Page
+                  || result instanceof RangeResult
+                  || (result instanceof ResultSize.Known known && known.isRead());
           return outOfMemory(read, size, own, memory);
         }
         count(size);

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// Some of etcd's requests are not a single call to the engine, so their service executes them and
 /// uses [#track] for the other stages: watches, calls that wait for a lock or an election, and
 /// lease keepalives, which share one log entry among all callers. `RangeStream` submits its first
-/// query here, then reads its pages from the store.
+/// query here, then reads its pages from the store. The calls to an application's service are
+/// tracked too.
 ///
 /// Administration and authentication calls do not use a pipeline in any protocol.
 ///
@@ -65,6 +66,11 @@ public final class RequestPipeline {
     RequestContext context = RequestContext.ofRemote(caller, deadline);
     return new RequestPipeline(
         service, context, RequestAudit.ifEnabled(caller, origin), null, null);
+  }
+
+  /// How long a request may take.
+  public Duration deadline() {
+    return context.deadline();
   }
 
   /// See [RequestContext#minRevision].

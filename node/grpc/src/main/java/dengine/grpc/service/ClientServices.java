@@ -44,7 +44,7 @@ public final class ClientServices implements AutoCloseable {
             port.disconnect(),
             () -> isRepairing(members));
     port.requests().includeWatches(watches::count);
-    this.sessions = new SessionService(pipelines, options, port);
+    this.sessions = new SessionService(pipelines, new SessionCommands(options), port);
     CallerAware users = members.member.users();
     if (users != null) {
       users.whenRulesChange(() -> sessions.rulesChanged(users::rules));

@@ -33,11 +33,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// Starts the commands of a session, and writes their results as replies.
 ///
 /// @param options decide on the consistency of reads
-record SessionCommands(ServiceOptions options) {
+/// @param service null for the key-value store
+record SessionCommands(ServiceOptions options, @Nullable ServiceCalls service) {
+
+  SessionCommands(ServiceOptions options) {
+    this(options, null);
+  }
 
   /// A started command: its result, and how the result is written.
   record Started<T>(CompletableFuture<T> result, BiConsumer<Reply.Builder, T> writer) {}
@@ -85,10 +91,34 @@ record SessionCommands(ServiceOptions options) {
               (reply, left) -> reply.setTimeLeftMs(left.orElse(Duration.ZERO).toMillis()));
       case MEMBERS -> submit(pipeline, new Request.ListMembers(), Replies::members);
       case LEADER -> submit(pipeline, new Request.FindLeader(), Replies::leader);
+      case SUBMIT, SERVICE_QUERY, FETCH_EVENTS -> callService(pipeline, command);
       case OPERATION_NOT_SET ->
           throw new InvalidRequestException(
               "command.operation", "absent or unknown", "one that this server's release supports");
     };
+  }
+
+  private Started<?> callService(RequestPipeline pipeline, Command command) {
+    ServiceCalls calls = service;
+    if (calls == null) {
+      throw new InvalidRequestException(
+          "the cluster runs the key-value store, not a service; call it with a GrpcClient");
+    }
+    if (command.hasFetchEvents()) {
+      return new Started<>(
+          calls.events(pipeline, command.getFetchEvents()),
+          (reply, page) -> reply.setEvents(calls.write(page)));
+    }
+    return new Started<>(
+        command.hasSubmit()
+            ? calls.submit(pipeline, command.getSubmit())
+            : calls.query(pipeline, command.getServiceQuery()),
+        (reply, response) -> reply.setService(ServiceCalls.write(response)));
+  }
+
+  /// For the welcome; 0 for the key-value store.
+  long appliedIndex() {
+    return service == null ? 0 : service.service().appliedIndex();
   }
 
   private static <T> Started<T> submit(
@@ -110,7 +140,10 @@ record SessionCommands(ServiceOptions options) {
   }
 
   static boolean isRead(Command command) {
-    return command.hasGet() || command.hasGetMany() || command.hasScan() || command.hasQuery();
+    return switch (command.getOperationCase()) {
+      case GET, GET_MANY, SCAN, QUERY, SERVICE_QUERY, FETCH_EVENTS -> true;
+      default -> false;
+    };
   }
 
   private static Request.Put put(Put put) {

@@ -23,22 +23,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The service `dengine.v1.Session`: opens the sessions of `GrpcClient`, and ends them when the
-/// server stops.
+/// The service `dengine.v1.Session`: opens the sessions of the Java clients, and ends them when
+/// the server stops.
 final class SessionService extends SessionImplBase {
 
   private static final long REASSURANCE_MILLIS = 500;
 
   private final RequestPipelines pipelines;
+  private final SessionCommands commands;
   private final ServiceOptions options;
   private final MemberServices.Port port;
   private final Set<SessionStream> open = ConcurrentHashMap.newKeySet();
   private @Nullable Future<?> reassurance;
   private volatile boolean closing;
 
-  SessionService(RequestPipelines pipelines, ServiceOptions options, MemberServices.Port port) {
+  SessionService(RequestPipelines pipelines, SessionCommands commands, MemberServices.Port port) {
     this.pipelines = pipelines;
-    this.options = options;
+    this.commands = commands;
+    this.options = commands.options();
     this.port = port;
     if (port.network() instanceof ScheduledExecutorService timer) {
       reassurance =
@@ -60,7 +62,7 @@ final class SessionService extends SessionImplBase {
     ServerCallStreamObserver<SessionResponse> call = Calls.serverSide(caller);
     RequestPipelines own = pipelines.ofThisCaller();
     SessionStream session =
-        new SessionStream(call, own, options, port.network(), port.memory(), open::remove);
+        new SessionStream(call, own, commands, port.network(), port.memory(), open::remove);
     open.add(session);
     CompletableFuture<Optional<Leader>> unused =
         own.forCall()
@@ -96,6 +98,7 @@ final class SessionService extends SessionImplBase {
         Welcome.newBuilder()
             .setClusterId(port.identity().clusterId())
             .setNodeId(port.identity().nodeId())
+            .setAppliedIndex(commands.appliedIndex())
             .setMaxInFlight(options.maxInFlight())
             .setMaxRequestBytes(port.maxRequestBytes())
             .setMaxValueBytes(options.maxValueBytes());

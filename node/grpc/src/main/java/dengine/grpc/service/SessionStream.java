@@ -112,14 +112,14 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   SessionStream(
       ServerCallStreamObserver<SessionResponse> call,
       RequestPipelines pipelines,
-      ServiceOptions options,
+      SessionCommands commands,
       Executor network,
       RequestMemory memory,
       Consumer<SessionStream> ended) {
     this.call = call;
     this.pipelines = pipelines;
-    this.commands = new SessionCommands(options);
-    this.options = options;
+    this.commands = commands;
+    this.options = commands.options();
     this.network = network;
     this.memory = memory;
     this.processing = new CoalescingTask(network, this::process);
@@ -462,11 +462,13 @@ final class SessionStream implements StreamObserver<SessionRequest> {
 
     private long get = FIRST_GET;
     private long scan = FIRST_SCAN;
+    private long result = MIN_BYTES;
 
     /// Bytes that a command counts for until its result is there.
     long expected(Command command) {
       return switch (command.getOperationCase()) {
-        case SCAN, QUERY -> scan;
+        case SCAN, QUERY, SERVICE_QUERY -> scan;
+        case SUBMIT -> result;
         case GET, GET_MANY, TRANSACTION -> keys(command) * get;
         case PUT,
             DELETE,
@@ -474,6 +476,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
             LEASE,
             COMPACT,
             TIME_LEFT,
+            FETCH_EVENTS,
             MEMBERS,
             LEADER,
             OPERATION_NOT_SET ->
@@ -484,7 +487,8 @@ final class SessionStream implements StreamObserver<SessionRequest> {
     /// Updates the estimate with the size of a result.
     void update(Command command, long bytes) {
       switch (command.getOperationCase()) {
-        case SCAN, QUERY -> scan = next(scan, bytes);
+        case SCAN, QUERY, SERVICE_QUERY -> scan = next(scan, bytes);
+        case SUBMIT -> result = next(result, bytes);
         case GET, GET_MANY, TRANSACTION -> {
           if (keys(command) > 0) {
             get = next(get, bytes / keys(command));
@@ -496,6 +500,7 @@ final class SessionStream implements StreamObserver<SessionRequest> {
             LEASE,
             COMPACT,
             TIME_LEFT,
+            FETCH_EVENTS,
             MEMBERS,
             LEADER,
             OPERATION_NOT_SET -> {}

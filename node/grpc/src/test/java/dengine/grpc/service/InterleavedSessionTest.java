@@ -122,7 +122,7 @@ public class InterleavedSessionTest {
     return new SessionStream(
         call,
         new RequestPipelines(new FakeService(store), ServiceOptions.DEFAULT, new RequestCounter()),
-        ServiceOptions.DEFAULT,
+        new SessionCommands(ServiceOptions.DEFAULT),
         network,
         new RequestMemory(),
         ended -> {});

@@ -32,7 +32,7 @@ final class SessionMemoryTest {
           call,
           new RequestPipelines(
               new FakeService(store), ServiceOptions.DEFAULT, new RequestCounter()),
-          ServiceOptions.DEFAULT,
+          new SessionCommands(ServiceOptions.DEFAULT),
           Runnable::run,
           memory,
           ended -> {});

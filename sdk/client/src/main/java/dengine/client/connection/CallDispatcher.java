@@ -12,6 +12,7 @@ import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
 import dengine.client.ClientLoop;
 import dengine.proto.v1.Reply;
+import dengine.proto.v1.ServiceResponse;
 import dengine.proto.v1.Welcome;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -233,6 +234,7 @@ public final class CallDispatcher {
   /// The server accepted the session and takes commands.
   void ready(Endpoint endpoint, Welcome welcome) {
     routing.welcome(welcome);
+    numbers.welcomed(welcome.getClusterId(), welcome.getAppliedIndex());
     discovery.start();
     routeWaiting();
   }
@@ -263,10 +265,36 @@ public final class CallDispatcher {
       failed(endpoint, call, failure);
       return;
     }
+    ServiceResponse service = reply.getService();
+    numbers.applied(service.getAppliedIndex());
     if (call.command.kind() != ClientCommand.Kind.ANY_READ && !call.spread) {
-      routing.leads(endpoint);
+      if (reply.hasService() && service.getLeaderId() != endpoint.nodeId) {
+        // Any node serves a service, but a follower has to forward the call.
+        boolean unused = routing.followHint(endpoint, service.getLeaderId(), "");
+      } else {
+        routing.leads(endpoint);
+      }
     }
-    succeed(call, reply);
+    if (service.hasExpired()) {
+      ticketExpired(call, service.getAppliedIndex());
+    } else {
+      succeed(call, reply);
+    }
+  }
+
+  /// The cluster skipped this attempt, because it may have forgotten an earlier one. If there was
+  /// one, it may have been applied, or still be in flight, and a new `since` would let both
+  // through.
+  private void ticketExpired(PendingCall<?> call, long appliedIndex) {
+    var forgotten =
+        new ClusterUnavailableException("the cluster has evicted this client for newer callers");
+    if (call.sentBefore) {
+      fail(call, forgotten);
+    } else {
+      call.since = appliedIndex;
+      call.rejected(forgotten);
+      tryLater(call, Duration.ZERO);
+    }
   }
 
   private <T> void succeed(PendingCall<T> call, Reply reply) {
@@ -306,6 +334,9 @@ public final class CallDispatcher {
       }
     } else if (failure instanceof RateLimitedException rejection
         && !(failure instanceof QuotaExceededException)) {
+      if (call.command.message().hasFetchEvents()) {
+        routing.avoid(endpoint); // another node may have capacity for the subscriber
+      }
       call.rejected(rejection);
       tryLater(call, rejection.retryAfter());
     } else if (numbers.begins(call.command) && numbers.givesUp(failure)) {

@@ -114,6 +114,9 @@ public record ClientCommand<T>(
           LEASE,
           COMPACT,
           TIME_LEFT,
+          SUBMIT,
+          SERVICE_QUERY,
+          FETCH_EVENTS,
           MEMBERS,
           LEADER,
           OPERATION_NOT_SET ->
@@ -136,11 +139,17 @@ public record ClientCommand<T>(
       case GET -> message.getGet().getPolicy() == linearizable;
       case GET_MANY -> message.getGetMany().getPolicy() == linearizable;
       case SCAN -> message.getScan().getPolicy() == linearizable;
+      case SERVICE_QUERY -> message.getServiceQuery().getPolicy() == linearizable;
       // Each node has its own history, so historical reads all go to one node.
       case QUERY ->
           message.getQuery().getPolicy() == linearizable && message.getQuery().getRevision() == 0;
       default -> false;
     };
+  }
+
+  /// How long a server may hold it before a response is due, in nanoseconds.
+  long waitNanos() {
+    return message.getFetchEvents().getWaitMs() * 1_000_000L;
   }
 
   boolean isWrite() {

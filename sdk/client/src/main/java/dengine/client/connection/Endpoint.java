@@ -88,13 +88,20 @@ final class Endpoint {
     ticks =
         loop.scheduleAtFixedRate(
             () -> {
-              boolean owes = !inFlight.isEmpty() || !outgoing.isEmpty();
+              boolean owes = owesResponse();
               watched.tick(owes);
-              if (!owes && watched.isIdle()) {
+              if (!owes && inFlight.isEmpty() && watched.isIdle()) {
                 stopTicks();
               }
             },
             TICK_NANOS);
+  }
+
+  /// A subscriber that waits for an event does not count, or each idle one would ping constantly.
+  private boolean owesResponse() {
+    long now = loop.nanoTime();
+    return !outgoing.isEmpty()
+        || inFlight.values().stream().anyMatch(call -> now - call.dueAt >= 0);
   }
 
   private void stopTicks() {
@@ -172,6 +179,7 @@ final class Endpoint {
           owner.abandoned(call);
         } else {
           bytes += call.size;
+          call.dueAt = now + call.command.waitNanos();
           current.add(number(call), now);
         }
       }

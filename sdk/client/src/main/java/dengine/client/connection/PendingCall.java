@@ -67,6 +67,12 @@ final class PendingCall<T> {
 
   long number;
 
+  /// For a command of a service: a log index up to which no attempt was applied.
+  long since;
+
+  /// From when on the server owes a response to this attempt.
+  long dueAt;
+
   private @Nullable RejectedException lastRejection;
 
   PendingCall(ClientCommand<T> command, Duration timeout, long now) {

@@ -8,6 +8,7 @@ import dengine.proto.v1.Reply;
 import dengine.proto.v1.SessionGrpc;
 import dengine.proto.v1.SessionRequest;
 import dengine.proto.v1.SessionResponse;
+import dengine.proto.v1.Ticket;
 import dengine.tls.TlsProblem;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -119,7 +120,9 @@ final class SessionStream {
     if (unary == null || !unary.send(next, millis)) {
       Command.Builder command =
           next.command.message().toBuilder().setId(next.id).setTimeoutMs(millis);
-      if (next.session != 0) {
+      if (command.hasSubmit()) {
+        command.getSubmitBuilder().setTicket(ticket(next));
+      } else if (next.session != 0) {
         command
             .setSession(next.session)
             .setNumber(next.number)
@@ -131,6 +134,15 @@ final class SessionStream {
       }
       batch.addCommands(command);
     }
+  }
+
+  private Ticket ticket(PendingCall<?> command) {
+    return Ticket.newBuilder()
+        .setCaller(command.session)
+        .setNumber(command.number)
+        .setOldestPending(owner.acknowledged(command) + 1)
+        .setSince(command.since)
+        .build();
   }
 
   /// Sends the message, unless it is empty.
@@ -279,7 +291,7 @@ final class SessionStream {
                   SessionStream.this, why, () -> new PermissionDeniedException(why, true));
             } else if (status.getCode() == Status.Code.UNIMPLEMENTED
                 && WireErrors.failure(status.asRuntimeException(trailers)) != null) {
-              // The cluster runs an application's state machine, so it will never serve keys.
+              // The node runs an application's state machine, and serves only administration.
               owner.rejected(SessionStream.this, why, () -> new InvalidRequestException(why));
             } else {
               owner.lost(SessionStream.this, reason(status));

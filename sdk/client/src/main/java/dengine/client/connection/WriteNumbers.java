@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 /// renews.
 ///
 /// Writes wait for the session, and for a number. They are sent without deduplication for a while
-/// if the cluster rejects a session. Owned by the client's event loop.
+/// if the cluster rejects a session.
+///
+/// The session of a service's caller is only a random id, which begins with its first command and
+/// is eventually evicted. Owned by the client's event loop.
 final class WriteNumbers {
 
   /// Longer than any client waits for a response.
@@ -64,6 +67,14 @@ final class WriteNumbers {
 
   private long notBefore;
 
+  /// Whether the session is a lease, which the client ends when it is closed.
+  private boolean leased;
+
+  /// The highest log index that a node of the service is known to have applied.
+  private long appliedIndex;
+
+  private long clusterId;
+
   /// @param submit starts a call
   /// @param whenSettled called when the writes that wait for a session may ask again
   WriteNumbers(
@@ -94,6 +105,9 @@ final class WriteNumbers {
 
   /// Whether a call has to wait for a session, which is begun then.
   boolean holdsBack(PendingCall<?> call) {
+    if (session == 0 && call.command.message().hasSubmit()) {
+      session = 1 + loop.random(Long.MAX_VALUE - 1);
+    }
     if (call.session != session && !call.sentBefore) {
       // Its session has ended before any attempt could take effect.
       call.session = 0;
@@ -120,8 +134,23 @@ final class WriteNumbers {
     }
     call.session = session;
     call.number = ++last;
+    call.since = appliedIndex;
     open.add(call);
     return true;
+  }
+
+  /// A node has accepted this client. The indexes of a cluster that it replaces mean nothing.
+  void welcomed(long itsClusterId, long itsAppliedIndex) {
+    if (clusterId != itsClusterId) {
+      clusterId = itsClusterId;
+      appliedIndex = 0;
+    }
+    applied(itsAppliedIndex);
+  }
+
+  /// A node has applied this log index, so a command that is sent from now on comes after it.
+  void applied(long index) {
+    appliedIndex = Math.max(appliedIndex, index);
   }
 
   /// Whether the next write need not wait for the response to the oldest one.
@@ -132,7 +161,8 @@ final class WriteNumbers {
 
   private static boolean needsNumber(PendingCall<?> call) {
     return switch (call.command.message().getOperationCase()) {
-      case PUT, DELETE, COMPARE_AND_SWAP, TRANSACTION -> call.session == 0 && !call.sentBefore;
+      case PUT, DELETE, COMPARE_AND_SWAP, TRANSACTION, SUBMIT ->
+          call.session == 0 && !call.sentBefore;
       default -> false;
     };
   }
@@ -154,6 +184,7 @@ final class WriteNumbers {
             || failure instanceof ClusterUnavailableException;
     if (leases != null && !leases.isEmpty()) {
       session = leases.get(0).id();
+      leased = true;
       last = 0;
       acknowledged = 0;
       attempts = 0;
@@ -188,7 +219,7 @@ final class WriteNumbers {
   /// The command that ends the session; empty if there is none, or a write still has a number.
   Optional<ClientCommand<List<LeaseStatus>>> ending() {
     forgetAcknowledged();
-    return session == 0 || !open.isEmpty()
+    return session == 0 || !leased || !open.isEmpty()
         ? Optional.empty()
         : Optional.of(QueryCommand.of(new LeaseRequest.Revoke(session)));
   }

@@ -1,0 +1,144 @@
+package dengine.embedded;
+
+import dengine.api.DEngineException;
+import dengine.api.RateLimitedException;
+import dengine.engine.spi.Clock;
+import dengine.grpc.call.WireError;
+import dengine.grpc.service.RemoteService.Events;
+import dengine.machine.service.EventCursor;
+import dengine.machine.service.ServiceWorker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The remote subscribers that wait for their next page of events. A subscriber asks for one page
+/// at a time, so a slow one costs nothing here, and one that has vanished is forgotten when its
+/// wait ends. Thread-safe.
+final class EventFetches {
+
+  /// A page ends with the event that reaches this size.
+  private static final int PAGE_BYTES = 128 << 10;
+
+  private static final Duration RETRY_AFTER = Duration.ofMillis(200);
+
+  private final ServiceWorker worker;
+  private final Clock clock;
+  private final int limit;
+  private final Semaphore slots;
+
+  /// Sorted, so that a simulation ends them in the same order in each run.
+  private final Map<Long, Fetch> waiting = new ConcurrentSkipListMap<>();
+
+  private final AtomicLong lastId = new AtomicLong();
+  private volatile @Nullable Supplier<DEngineException> closed;
+
+  EventFetches(ServiceWorker worker, Clock clock, int limit) {
+    this.worker = worker;
+    this.clock = clock;
+    this.limit = limit;
+    this.slots = new Semaphore(limit);
+  }
+
+  /// Waits for the events after a position.
+  ///
+  /// @throws DEngineException if the position is invalid, or too many subscribers are waiting
+  CompletableFuture<Events> start(long after, Duration wait) {
+    if (!slots.tryAcquire()) {
+      throw new RateLimitedException(
+          "this node has reached its limit of " + limit + " subscribers; use another node",
+          RETRY_AFTER);
+    }
+    Long id = lastId.incrementAndGet();
+    Fetch fetch = new Fetch(after, clock.nanoTime() + wait.toNanos());
+    waiting.put(id, fetch);
+    var unused =
+        fetch.page.whenComplete(
+            (page, failure) -> {
+              waiting.remove(id);
+              slots.release();
+            });
+    try {
+      fetch.read(worker.subscribe(after, fetch));
+    } catch (DEngineException invalid) {
+      fetch.page.completeExceptionally(invalid);
+    }
+    Supplier<DEngineException> stopping = closed;
+    if (stopping != null) {
+      fetch.page.completeExceptionally(stopping.get());
+    }
+    return fetch.page;
+  }
+
+  /// Gives an empty page to those that have waited long enough.
+  void endOverdue() {
+    long now = clock.nanoTime();
+    for (Fetch fetch : waiting.values()) {
+      if (now - fetch.due >= 0) {
+        fetch.page.complete(new Events(fetch.after, List.of()));
+      }
+    }
+  }
+
+  /// Fails those that are waiting.
+  void failAll(Supplier<DEngineException> why) {
+    waiting.values().forEach(fetch -> fetch.page.completeExceptionally(why.get()));
+  }
+
+  /// Fails those that are waiting, and all later ones.
+  void close(Supplier<DEngineException> why) {
+    closed = why;
+    failAll(why);
+  }
+
+  /// Collects one page. The events are owned by the thread that delivers them.
+  private static final class Fetch implements EventCursor.Receiver {
+    final CompletableFuture<Events> page = new CompletableFuture<>();
+    final long after;
+    final long due;
+    private final List<byte[]> events = new ArrayList<>();
+    private long bytes;
+
+    Fetch(long after, long due) {
+      this.after = after;
+      this.due = due;
+    }
+
+    void read(EventCursor cursor) {
+      var unusedEnd =
+          cursor
+              .ended()
+              .whenComplete(
+                  (none, failure) -> {
+                    if (failure != null) {
+                      page.completeExceptionally(WireError.unwrap(failure));
+                    }
+                  });
+      var unusedPage = page.whenComplete((result, failure) -> cursor.close());
+    }
+
+    @Override
+    public boolean isReady() {
+      return bytes < PAGE_BYTES && !page.isDone();
+    }
+
+    @Override
+    public void accept(long number, byte[] json) {
+      events.add(json);
+      bytes += json.length;
+    }
+
+    @Override
+    public void paused() {
+      if (!events.isEmpty()) {
+        page.complete(new Events(after, List.copyOf(events)));
+      }
+    }
+  }
+}

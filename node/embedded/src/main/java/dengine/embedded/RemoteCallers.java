@@ -1,0 +1,275 @@
+package dengine.embedded;
+
+import dengine.api.ClusterUnavailableException;
+import dengine.api.DEngineException;
+import dengine.api.InvalidRequestException;
+import dengine.api.Leader;
+import dengine.api.Member;
+import dengine.api.OutcomeUnknownException;
+import dengine.api.ReadPolicy;
+import dengine.api.service.Command;
+import dengine.engine.Node;
+import dengine.engine.spi.Execution;
+import dengine.grpc.service.RemoteService;
+import dengine.json.Json;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceMachine;
+import dengine.machine.session.CallerTable;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the remote callers of a [RunningService]. Thread-safe.
+///
+/// A local call waits for a leader until its deadline. A remote caller is better served by another
+/// node, because this one may be partitioned. So a node without a leader rejects new calls, and
+/// gives up the pending ones that the caller can retry.
+final class RemoteCallers implements RemoteService {
+  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /// A larger request is not parsed on the network's thread, which may also carry heartbeats.
+  private static final int MAX_INLINE_BYTES = 32 << 10;
+
+  private record Retryable(CompletableFuture<Response> result, boolean isRead) {}
+
+  private final RunningService<?, ?> service;
+  private final Node node;
+  private final ClusterView cluster;
+  private final Execution execution;
+  private final EventFetches fetches;
+  private final Map<Class<?>, Json<@Nullable Object>> resultFormats = new ConcurrentHashMap<>();
+
+  /// Sorted, so that a simulation ends them in the same order in each run.
+  private final Map<Long, Retryable> pending = new ConcurrentSkipListMap<>();
+
+  private final AtomicLong lastId = new AtomicLong();
+
+  RemoteCallers(RunningService<?, ?> service, NodeHost host, Execution execution) {
+    this.service = service;
+    this.node = host.node();
+    this.cluster = host.cluster();
+    this.execution = execution;
+    this.fetches = new EventFetches(service.worker(), node.clock(), MAX_SUBSCRIBERS);
+  }
+
+  @Override
+  public void open() {
+    var worker = execution.worker("dengine-" + node.id() + "-callers", node.clock(), this::check);
+    worker.start();
+    node.beforeTermination(worker::close);
+  }
+
+  private long check() {
+    if (node.role().leader() == 0) {
+      fetches.failAll(this::noLeader);
+      for (Retryable call : pending.values()) {
+        call.result.completeExceptionally(
+            call.isRead
+                ? noLeader()
+                : new OutcomeUnknownException(
+                    "node " + node.id() + " lost its leader while the command was pending"));
+      }
+    } else if (NodeReads.isRepairing(node)) {
+      fetches.failAll(() -> unavailable("is repairing its state"));
+    }
+    fetches.endOverdue();
+    return node.clock().nanoTime() + CHECK_NANOS;
+  }
+
+  private ClusterUnavailableException noLeader() {
+    return unavailable("has no leader and may be partitioned");
+  }
+
+  private ClusterUnavailableException unavailable(String why) {
+    return new ClusterUnavailableException("node " + node.id() + " " + why + "; use another node");
+  }
+
+  @Override
+  public String name() {
+    return service.types().name();
+  }
+
+  @Override
+  public long appliedIndex() {
+    return node.appliedIndex();
+  }
+
+  @Override
+  public List<Member> members() {
+    return cluster.list();
+  }
+
+  @Override
+  public Optional<Leader> leader() {
+    return cluster.leader();
+  }
+
+  @Override
+  public CompletableFuture<Response> submit(
+      byte[] json, @Nullable Ticket ticket, Duration deadline) {
+    CompletableFuture<Response> result = new CompletableFuture<>();
+    start(
+        json,
+        result,
+        () -> {
+          Object command = service.types().parseCommand(json);
+          CallerTable.Ticket checked = ticket == null ? null : checked(ticket);
+          requireLeader();
+          if (checked != null) {
+            giveUpWithoutLeader(new Retryable(result, false));
+          }
+          pass(service.submit(command, checked, deadline), result, end -> respond(command, end));
+        });
+    return result;
+  }
+
+  private static CallerTable.Ticket checked(Ticket ticket) {
+    try {
+      return new CallerTable.Ticket(
+          ticket.caller(), ticket.number(), ticket.oldestPending(), ticket.since());
+    } catch (IllegalArgumentException invalid) {
+      throw new InvalidRequestException("the ticket is invalid: " + invalid.getMessage());
+    }
+  }
+
+  @Override
+  public CompletableFuture<Response> query(byte[] json, ReadPolicy policy, Duration deadline) {
+    CompletableFuture<Response> result = new CompletableFuture<>();
+    start(
+        json,
+        result,
+        () -> {
+          Object query = service.types().parseQuery(json);
+          if (policy == ReadPolicy.EVENTUAL) {
+            boolean unused = NodeReads.hasRegainedState(node, false);
+          } else {
+            requireLeader();
+            giveUpWithoutLeader(new Retryable(result, true));
+          }
+          pass(service.query(query, true, policy, deadline), result, end -> response(end, true));
+        });
+    return result;
+  }
+
+  private void start(byte[] json, CompletableFuture<?> result, Runnable call) {
+    Runnable guarded =
+        () -> {
+          try {
+            call.run();
+          } catch (RuntimeException failure) {
+            result.completeExceptionally(failure);
+          }
+        };
+    if (json.length <= MAX_INLINE_BYTES) {
+      guarded.run();
+    } else {
+      node.executeCallback(guarded);
+    }
+  }
+
+  private void requireLeader() {
+    if (node.role().leader() == 0) {
+      throw noLeader();
+    }
+  }
+
+  private void giveUpWithoutLeader(Retryable call) {
+    Long id = lastId.incrementAndGet();
+    pending.put(id, call);
+    var unused = call.result.whenComplete((response, failure) -> pending.remove(id));
+  }
+
+  /// Like `thenApply`, but does not wrap a failure.
+  private static <T, R> void pass(
+      CompletableFuture<T> from, CompletableFuture<R> to, Function<T, R> convert) {
+    var unused =
+        from.whenComplete(
+            (value, failure) -> {
+              try {
+                var ignored =
+                    failure == null
+                        ? to.complete(convert.apply(value))
+                        : to.completeExceptionally(failure);
+              } catch (RuntimeException bug) {
+                to.completeExceptionally(bug);
+              }
+            });
+  }
+
+  /// The machine encodes a result only if it has to keep it for a ticket.
+  private Response respond(Object command, Outcome outcome) {
+    if (!(outcome instanceof Outcome.Value value)) {
+      return response(outcome, false);
+    }
+    Json<@Nullable Object> format =
+        resultFormats.computeIfAbsent(
+            command.getClass(), type -> Json.value(Json.typeArgument(type, Command.class)));
+    try {
+      return response(new Outcome.Encoded(format.encode(value.value())), false);
+    } catch (IOException unsendable) {
+      String message =
+          "%s has run, but the result cannot be encoded: %s"
+              .formatted(command.getClass().getSimpleName(), unsendable.getMessage());
+      return response(new Outcome.Failed(message, unsendable), false);
+    }
+  }
+
+  private Response response(Outcome outcome, boolean isRead) {
+    long index = node.appliedIndex();
+    int leader = node.role().leader();
+    return switch (outcome) {
+      case Outcome.Encoded(byte[] json) ->
+          new Response(
+              Kind.RESULT, new String(json, StandardCharsets.UTF_8), isRead, index, leader);
+      case Outcome.Rejected(String why) -> new Response(Kind.REJECTED, why, isRead, index, leader);
+      case Outcome.Failed bug -> new Response(Kind.FAILED, bug.message(), isRead, index, leader);
+      case Outcome.Expired(long at) ->
+          new Response(Kind.EXPIRED, "", isRead, Math.max(index, at), leader);
+      case Outcome.Forgotten() -> new Response(Kind.FORGOTTEN, "", isRead, index, leader);
+      case Outcome.Value unused -> throw new IllegalStateException("the result is not encoded");
+    };
+  }
+
+  @Override
+  public CompletableFuture<Events> events(OptionalLong after, Duration wait, Duration deadline) {
+    try {
+      requireEvents();
+      if (after.isPresent()) {
+        return fetches.start(after.getAsLong(), wait);
+      }
+      requireLeader();
+    } catch (DEngineException rejected) {
+      return CompletableFuture.failedFuture(rejected);
+    }
+    CompletableFuture<Events> result = new CompletableFuture<>();
+    pass(
+        service.replica().readAsync(ServiceMachine::lastEvent, ReadPolicy.LINEARIZABLE, deadline),
+        result,
+        last -> new Events(last, List.of()));
+    return result;
+  }
+
+  private void requireEvents() {
+    try {
+      var unused = service.types().eventDecoder();
+    } catch (IllegalStateException none) {
+      throw new InvalidRequestException(String.valueOf(none.getMessage()));
+    }
+  }
+
+  @Override
+  public void close() {
+    fetches.close(() -> unavailable("is stopping"));
+  }
+}

@@ -1,0 +1,92 @@
+package dengine.grpc.service;
+
+import dengine.api.Leader;
+import dengine.api.Member;
+import dengine.api.ReadPolicy;
+import dengine.grpc.call.ResultSize;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// An application's replicated service on one node, as its remote callers use it. Requests and
+/// results are JSON. No method blocks or throws: a future fails with a
+/// [dengine.api.DEngineException], which is not wrapped. Thread-safe.
+public interface RemoteService {
+
+  /// The most subscribers that a node serves at a time.
+  int MAX_SUBSCRIBERS = 10_000;
+
+  /// Identifies a command, so that it is applied once; `service.proto` describes the fields.
+  record Ticket(long caller, long number, long oldestPending, long since) {}
+
+  /// How a command or a query has ended; `service.proto` describes the cases.
+  enum Kind {
+    RESULT,
+    REJECTED,
+    FAILED,
+    EXPIRED,
+    FORGOTTEN
+  }
+
+  /// The response to a command or a query.
+  ///
+  /// @param text the result as JSON, or a message
+  /// @param appliedIndex a log index that this node has applied
+  /// @param leader the leader's id; 0 if none is known
+  record Response(Kind kind, String text, boolean isRead, long appliedIndex, int leader)
+      implements ResultSize.Known {
+    @Override
+    public long bytes() {
+      return text.length();
+    }
+  }
+
+  /// The events that follow a position, as JSON.
+  record Events(long after, List<byte[]> values) implements ResultSize.Known {
+    /// The position after these events.
+    public long end() {
+      return after + values.size();
+    }
+
+    @Override
+    public long bytes() {
+      return values.stream().mapToLong(value -> value.length).sum();
+    }
+  }
+
+  /// Prepares for callers. It is called once, before any other method.
+  void open();
+
+  /// The service's name.
+  String name();
+
+  /// A log index that this node has applied.
+  long appliedIndex();
+
+  /// The members of the cluster.
+  List<Member> members();
+
+  /// The leader, if it is known and serves.
+  Optional<Leader> leader();
+
+  /// Applies a command.
+  ///
+  /// @param ticket null if the caller does not retry
+  CompletableFuture<Response> submit(byte[] command, @Nullable Ticket ticket, Duration deadline);
+
+  /// Runs a query.
+  CompletableFuture<Response> query(byte[] query, ReadPolicy policy, Duration deadline);
+
+  /// Returns the next page of events, as soon as there is one.
+  ///
+  /// @param after if empty, the page is empty too, and is at the end of the feed
+  /// @param wait after this time, the page is empty
+  /// @param deadline limits the time to find the end of the feed
+  CompletableFuture<Events> events(OptionalLong after, Duration wait, Duration deadline);
+
+  /// Ends the calls that wait for events, and rejects new ones.
+  void close();
+}

@@ -1,0 +1,121 @@
+package dengine.grpc.service;
+
+import dengine.api.service.CommandRejectedException;
+import dengine.api.service.ServiceFailedException;
+import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.request.Metering;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.service.RemoteService.Events;
+import dengine.grpc.service.RemoteService.Response;
+import dengine.proto.v1.EventPage;
+import dengine.proto.v1.FetchEvents;
+import dengine.proto.v1.QueryRequest;
+import dengine.proto.v1.ServiceResponse;
+import dengine.proto.v1.SubmitRequest;
+import dengine.proto.v1.Ticket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Translates between the messages of `service.proto` and a [RemoteService], and audits and counts
+/// each request. Sessions and plain gRPC calls share it. Thread-safe.
+record ServiceCalls(RemoteService service, ServiceOptions options, long clusterId) {
+
+  /// The name of a request's record. The rest may be confidential, so it is never logged.
+  private static final Pattern NAME = Pattern.compile("\\s*+\\{\\s*+\"([^\"]{1,100})");
+
+  CompletableFuture<Response> submit(RequestPipeline pipeline, SubmitRequest request) {
+    var tracked = pipeline.track(Metering.WRITE, "submit", () -> name(request.getCommand()));
+    byte[] command = request.getCommandBytes().toByteArray();
+    var ticket = request.hasTicket() ? read(request.getTicket()) : null;
+    return report(service.submit(command, ticket, pipeline.deadline()), tracked);
+  }
+
+  private static RemoteService.Ticket read(Ticket ticket) {
+    return new RemoteService.Ticket(
+        ticket.getCaller(), ticket.getNumber(), ticket.getOldestPending(), ticket.getSince());
+  }
+
+  CompletableFuture<Response> query(RequestPipeline pipeline, QueryRequest request) {
+    var tracked = pipeline.track(Metering.REQUEST, "query", () -> name(request.getQuery()));
+    var policy = options.readPolicy(request.hasPolicy(), request.getPolicy());
+    byte[] query = request.getQueryBytes().toByteArray();
+    return report(service.query(query, policy, pipeline.deadline()), tracked);
+  }
+
+  private static String name(String json) {
+    Matcher name = NAME.matcher(json);
+    return name.lookingAt() ? name.group(1) : "";
+  }
+
+  private static CompletableFuture<Response> report(
+      CompletableFuture<Response> result, RequestPipeline.Outcome tracked) {
+    var unused =
+        result.whenComplete(
+            (response, failure) -> tracked.report(failure == null ? problem(response) : failure));
+    return result;
+  }
+
+  /// What the logs show instead of `ok`.
+  private static @Nullable Throwable problem(Response response) {
+    return switch (response.kind()) {
+      case RESULT, FORGOTTEN -> null;
+      case REJECTED -> new CommandRejectedException(response.text());
+      case FAILED -> new ServiceFailedException(response.text(), null);
+      case EXPIRED -> new TicketExpiredException();
+    };
+  }
+
+  /// A page without events is not audited, because an idle subscriber gets one every few seconds.
+  CompletableFuture<Events> events(RequestPipeline pipeline, FetchEvents request) {
+    var after = request.hasAfter() ? OptionalLong.of(request.getAfter()) : OptionalLong.empty();
+    Duration wait = options.capped(Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMs())));
+    CompletableFuture<Events> result = service.events(after, wait, pipeline.deadline());
+    var unused =
+        result.thenAccept(
+            page -> {
+              if (!page.values().isEmpty()) {
+                pipeline
+                    .track(Metering.NONE, "events", () -> (page.after() + 1) + " to " + page.end())
+                    .report(null);
+              }
+            });
+    return result;
+  }
+
+  static ServiceResponse write(Response response) {
+    ServiceResponse.Builder message =
+        ServiceResponse.newBuilder()
+            .setAppliedIndex(response.appliedIndex())
+            .setLeaderId(response.leader());
+    return (switch (response.kind()) {
+          case RESULT -> message.setResult(response.text());
+          case REJECTED -> message.setRejected(response.text());
+          case FAILED -> message.setFailed(response.text());
+          case EXPIRED -> message.setExpired(true);
+          case FORGOTTEN -> message.setForgotten(true);
+        })
+        .build();
+  }
+
+  EventPage write(Events events) {
+    EventPage.Builder page = EventPage.newBuilder().setClusterId(clusterId);
+    long number = events.after();
+    for (byte[] json : events.values()) {
+      page.addEvents(
+          EventPage.Event.newBuilder()
+              .setNumber(++number)
+              .setValue(new String(json, StandardCharsets.UTF_8)));
+    }
+    return page.setPosition(number).build();
+  }
+
+  /// Names the outcome of an expired attempt in the logs.
+  private static final class TicketExpiredException extends Exception {
+    private static final long serialVersionUID = 1L;
+  }
+}

@@ -1,0 +1,173 @@
+package dengine.client;
+
+import dengine.api.ClosedException;
+import dengine.api.ClusterUnavailableException;
+import dengine.api.CompactedException;
+import dengine.api.RateLimitedException;
+import dengine.api.service.Event;
+import dengine.api.service.Subscription;
+import dengine.client.connection.CallDispatcher;
+import dengine.client.connection.ServiceCommands;
+import dengine.json.Json;
+import dengine.proto.v1.EventPage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// A subscription of a [ReplicaClient]. It asks for the page after its position, delivers it, and
+/// then asks for the next. A node holds the request until it has an event.
+///
+/// The request is an ordinary read, so the dispatcher moves it to another node when its own fails
+/// or falls silent. Nothing is buffered except the page that is being delivered. Thread-safe: only
+/// one request or delivery runs at a time.
+final class RemoteSubscription<E> implements Subscription {
+  private static final System.Logger LOG = System.getLogger(ReplicaClient.class.getName());
+
+  private static final Duration WAIT = Duration.ofSeconds(2);
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
+
+  /// What the subscriptions of a client share.
+  ///
+  /// @param listeners runs the application's code
+  record Source<E>(
+      CallDispatcher dispatcher,
+      ClientLoop loop,
+      Executor listeners,
+      Json<E> events,
+      Duration deadline) {}
+
+  private final Source<E> source;
+  private final Consumer<Event<E>> listener;
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private volatile long position;
+  private volatile boolean closed;
+
+  /// The cluster that the position belongs to; 0 until the first page.
+  private long clusterId;
+
+  private boolean interrupted;
+
+  RemoteSubscription(Source<E> source, long after, Consumer<Event<E>> listener) {
+    this.source = source;
+    this.position = after;
+    this.listener = listener;
+  }
+
+  /// Asks for the next page.
+  void fetch() {
+    if (!closed) {
+      var unused =
+          source
+              .dispatcher()
+              .submit(ServiceCommands.events(position, WAIT), source.deadline().plus(WAIT))
+              .whenComplete(this::fetched);
+    }
+  }
+
+  private void fetched(EventPage page, @Nullable Throwable failure) {
+    if (closed) {
+      return;
+    }
+    if (failure instanceof ClusterUnavailableException || failure instanceof RateLimitedException) {
+      retry(failure);
+    } else if (failure != null) {
+      stop(failure);
+    } else if (clusterId != 0 && clusterId != page.getClusterId()) {
+      stop(
+          new CompactedException(
+              0,
+              "the cluster was replaced, for example by restoring a backup, so earlier positions"
+                  + " no longer apply; subscribe from now on, and then query the current state"));
+    } else {
+      clusterId = page.getClusterId();
+      interrupted = false;
+      deliverLater(page);
+    }
+  }
+
+  private void retry(Throwable failure) {
+    if (!interrupted) {
+      interrupted = true;
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=subscription-interrupted detail=\"it resumes automatically: {0}\"",
+          failure.getMessage());
+    }
+    try {
+      var unused = source.loop().schedule(this::fetch, RETRY_PAUSE.toNanos());
+    } catch (RejectedExecutionException loopClosed) {
+      stop(new ClosedException("the client"));
+    }
+  }
+
+  private void deliverLater(EventPage page) {
+    if (page.getEventsCount() == 0) {
+      fetch();
+      return;
+    }
+    try {
+      source.listeners().execute(() -> deliver(page));
+    } catch (RejectedExecutionException rejected) {
+      stop(rejected);
+    }
+  }
+
+  private void deliver(EventPage page) {
+    try {
+      for (EventPage.Event event : page.getEventsList()) {
+        if (closed) {
+          return;
+        }
+        listener.accept(new Event<>(event.getNumber(), decode(event)));
+        position = event.getNumber();
+      }
+    } catch (Throwable failure) {
+      closed = true;
+      ended.completeExceptionally(failure);
+    }
+    fetch();
+  }
+
+  private E decode(EventPage.Event event) {
+    try {
+      return source.events().decode(event.getValueBytes().toByteArray());
+    } catch (IOException failure) {
+      throw new UncheckedIOException(
+          "event %d does not match this client's classes: %s"
+              .formatted(event.getNumber(), failure.getMessage()),
+          failure);
+    }
+  }
+
+  /// Ends the subscription with a failure. What the application has attached to [#ended] may block,
+  /// so it does not run on the client's event loop.
+  void stop(Throwable failure) {
+    closed = true;
+    try {
+      source.listeners().execute(() -> ended.completeExceptionally(failure));
+    } catch (RejectedExecutionException shutDown) {
+      ended.completeExceptionally(failure);
+    }
+  }
+
+  @Override
+  public long position() {
+    return position;
+  }
+
+  @Override
+  public CompletableFuture<Void> ended() {
+    return ended.copy();
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    ended.complete(null);
+  }
+}

@@ -1,0 +1,59 @@
+package dengine.client.connection;
+
+import dengine.api.ReadPolicy;
+import dengine.proto.v1.Command;
+import dengine.proto.v1.EventPage;
+import dengine.proto.v1.FetchEvents;
+import dengine.proto.v1.QueryRequest;
+import dengine.proto.v1.Reply;
+import dengine.proto.v1.ServiceResponse;
+import dengine.proto.v1.SubmitRequest;
+import java.time.Duration;
+
+/// Creates the session commands for an application's service.
+public final class ServiceCommands {
+
+  private ServiceCommands() {}
+
+  /// Applies a command. The dispatcher adds its ticket.
+  public static ClientCommand<ServiceResponse> submit(String json) {
+    return new ClientCommand<>(
+        ClientCommand.Kind.WRITE,
+        Command.newBuilder().setSubmit(SubmitRequest.newBuilder().setCommand(json)).build(),
+        ServiceCommands::response);
+  }
+
+  /// Runs a query.
+  public static ClientCommand<ServiceResponse> query(String json, ReadPolicy policy) {
+    var query = QueryRequest.newBuilder().setQuery(json).setPolicy(ClientCommand.wire(policy));
+    return new ClientCommand<>(
+        ClientCommand.kind(policy),
+        Command.newBuilder().setServiceQuery(query).build(),
+        ServiceCommands::response);
+  }
+
+  private static ServiceResponse response(Reply reply) {
+    ClientCommand.expect(reply, Reply.ResultCase.SERVICE);
+    return reply.getService();
+  }
+
+  /// Gets an empty page at the end of the feed.
+  public static ClientCommand<EventPage> endOfFeed() {
+    return fetch(FetchEvents.newBuilder());
+  }
+
+  /// Gets the events after a position, or an empty page if there are none within a time.
+  public static ClientCommand<EventPage> events(long after, Duration wait) {
+    return fetch(FetchEvents.newBuilder().setAfter(after).setWaitMs((int) wait.toMillis()));
+  }
+
+  private static ClientCommand<EventPage> fetch(FetchEvents.Builder request) {
+    return new ClientCommand<>(
+        ClientCommand.Kind.ANY_READ,
+        Command.newBuilder().setFetchEvents(request).build(),
+        reply -> {
+          ClientCommand.expect(reply, Reply.ResultCase.EVENTS);
+          return reply.getEvents();
+        });
+  }
+}
