@@ -80,6 +80,11 @@
     </dependency>
     <dependency>
       <groupId>io.dengine</groupId>
+      <artifactId>dengine-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
       <artifactId>dengine-fixtures</artifactId>
       <scope>test</scope>
     </dependency>

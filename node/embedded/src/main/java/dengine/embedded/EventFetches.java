@@ -57,6 +57,11 @@ final class EventFetches {
     }
     Long id = lastId.incrementAndGet();
     Fetch fetch = new Fetch(after, clock.nanoTime() + wait.toNanos());
+    try {
+      fetch.read(worker.subscribe(after, fetch));
+    } catch (DEngineException invalid) {
+      fetch.page.completeExceptionally(invalid);
+    }
     waiting.put(id, fetch);
     var unused =
         fetch.page.whenComplete(
@@ -64,11 +69,6 @@ final class EventFetches {
               waiting.remove(id);
               slots.release();
             });
-    try {
-      fetch.read(worker.subscribe(after, fetch));
-    } catch (DEngineException invalid) {
-      fetch.page.completeExceptionally(invalid);
-    }
     Supplier<DEngineException> stopping = closed;
     if (stopping != null) {
       fetch.page.completeExceptionally(stopping.get());

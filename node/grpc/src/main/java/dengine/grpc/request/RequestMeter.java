@@ -8,6 +8,7 @@ import dengine.kv.access.Caller;
 import dengine.kv.request.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Counts and times one caller's requests.
@@ -34,6 +35,7 @@ record RequestMeter(RequestCounter counter, Protocol protocol, Caller caller) {
     private final boolean isWrite;
     private final String call;
     private @Nullable Request<?> lastStep;
+    private Supplier<String> subject = () -> "";
     private @Nullable Throwable failure;
 
     private Measurement(boolean isWrite, String call) {
@@ -43,6 +45,11 @@ record RequestMeter(RequestCounter counter, Protocol protocol, Caller caller) {
 
     void step(Request<?> request) {
       lastStep = request;
+    }
+
+    /// Sets what the slow request log shows in place of a key prefix.
+    void show(Supplier<String> name) {
+      subject = name;
     }
 
     void endWith(CompletableFuture<?> result) {
@@ -75,7 +82,7 @@ record RequestMeter(RequestCounter counter, Protocol protocol, Caller caller) {
           .formatted(
               AuditLog.quoted(caller.user()),
               lastStep == null ? call : RequestAudit.call(lastStep),
-              AuditLog.quoted(lastStep == null ? "" : KeyPrefix.of(lastStep).toString()),
+              AuditLog.quoted(lastStep == null ? subject.get() : KeyPrefix.of(lastStep).toString()),
               RequestAudit.outcome(failure));
     }
   }

@@ -130,7 +130,20 @@ public final class RequestPipeline {
   /// @param call names the request in the audit log
   /// @param subject the keys or name that it concerns; only called while the audit log is on
   public Outcome track(Metering metering, String call, Supplier<String> subject) {
+    return outcome(start(metering, call), call, subject);
+  }
+
+  /// Like [#track], for a subject that is not confidential, so the slow request log shows it too.
+  public Outcome trackByName(Metering metering, String call, Supplier<String> name) {
     Measurement measurement = start(metering, call);
+    if (measurement != null) {
+      measurement.show(name);
+    }
+    return outcome(measurement, call, name);
+  }
+
+  private Outcome outcome(
+      @Nullable Measurement measurement, String call, Supplier<String> subject) {
     return failure -> {
       if (measurement != null) {
         measurement.accept(null, failure);

@@ -29,7 +29,7 @@ record ServiceCalls(RemoteService service, ServiceOptions options, long clusterI
   private static final Pattern NAME = Pattern.compile("\\s*+\\{\\s*+\"([^\"]{1,100})");
 
   CompletableFuture<Response> submit(RequestPipeline pipeline, SubmitRequest request) {
-    var tracked = pipeline.track(Metering.WRITE, "submit", () -> name(request.getCommand()));
+    var tracked = pipeline.trackByName(Metering.WRITE, "submit", () -> name(request.getCommand()));
     byte[] command = request.getCommandBytes().toByteArray();
     var ticket = request.hasTicket() ? read(request.getTicket()) : null;
     return report(service.submit(command, ticket, pipeline.deadline()), tracked);
@@ -41,7 +41,7 @@ record ServiceCalls(RemoteService service, ServiceOptions options, long clusterI
   }
 
   CompletableFuture<Response> query(RequestPipeline pipeline, QueryRequest request) {
-    var tracked = pipeline.track(Metering.REQUEST, "query", () -> name(request.getQuery()));
+    var tracked = pipeline.trackByName(Metering.REQUEST, "query", () -> name(request.getQuery()));
     var policy = options.readPolicy(request.hasPolicy(), request.getPolicy());
     byte[] query = request.getQueryBytes().toByteArray();
     return report(service.query(query, policy, pipeline.deadline()), tracked);

@@ -12,6 +12,7 @@ import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
 import dengine.proto.v1.LifecycleGrpc;
+import dengine.proto.v1.ServiceGrpc;
 import dengine.proto.v1.SessionGrpc;
 import dengine.proto.v1.WatchesGrpc;
 import io.grpc.MethodDescriptor;
@@ -43,6 +44,7 @@ final class MethodPermissionTest {
         AuthGrpc.getServiceDescriptor(),
         LifecycleGrpc.getServiceDescriptor(),
         SessionGrpc.getServiceDescriptor(),
+        ServiceGrpc.getServiceDescriptor(),
         WatchesGrpc.getServiceDescriptor());
   }
 
@@ -76,6 +78,9 @@ final class MethodPermissionTest {
         .containsEntry("Auth/ListUsers", "administrator ")
         .containsEntry("Auth/ChangeUsers", "administrator ")
         .containsEntry("Session/Open", "user administrator ")
+        .containsEntry("Service/Submit", "user administrator ")
+        .containsEntry("Service/Query", "user administrator ")
+        .containsEntry("Service/Subscribe", "user administrator ")
         .containsEntry("Watches/Watch", "user administrator ")
         .containsEntry("Lifecycle/WatchState", "user administrator ")
         .containsEntry("Admin/Status", "user administrator node")
@@ -97,7 +102,7 @@ final class MethodPermissionTest {
         .containsEntry("ClusterManagementService/GetClusterMetadata", "user administrator node")
         .containsEntry("ClusterManagementService/DiscoverLeader", "user administrator node")
         .containsEntry("Admin/ReadIndex", "administrator ")
-        .hasSize(25);
+        .hasSize(28);
   }
 
   @Test

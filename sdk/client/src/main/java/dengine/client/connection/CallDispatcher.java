@@ -283,8 +283,7 @@ public final class CallDispatcher {
   }
 
   /// The cluster skipped this attempt, because it may have forgotten an earlier one. If there was
-  /// one, it may have been applied, or still be in flight, and a new `since` would let both
-  // through.
+  /// one, it may have been applied, and a new `since` would apply the command a second time.
   private void ticketExpired(PendingCall<?> call, long appliedIndex) {
     var forgotten =
         new ClusterUnavailableException("the cluster has evicted this client for newer callers");
