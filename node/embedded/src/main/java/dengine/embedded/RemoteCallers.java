@@ -208,6 +208,7 @@ final class RemoteCallers implements RemoteService {
   }
 
   /// The machine encodes a result only if it has to keep it for a ticket.
+  @SuppressWarnings("NullAway") // the format accepts null
   private Response respond(Object command, Outcome outcome) {
     if (!(outcome instanceof Outcome.Value value)) {
       return response(outcome, false);

@@ -70,11 +70,10 @@ final class ServiceRpcs extends ServiceImplBase {
   @Override
   public void subscribe(SubscribeRequest request, StreamObserver<EventPage> caller) {
     if (!streams.tryAcquire()) {
-      String limit = "this node has reached its limit of %d subscribers; use another node";
-      fail(
-          caller,
-          new RateLimitedException(
-              limit.formatted(RemoteService.MAX_SUBSCRIBERS), Duration.ofSeconds(1)));
+      String limit =
+          "this node has reached its limit of %d subscribers; use another node"
+              .formatted(RemoteService.MAX_SUBSCRIBERS);
+      fail(caller, new RateLimitedException(limit, Duration.ofSeconds(1)));
       return;
     }
     PageStream stream = new PageStream(Calls.serverSide(caller), pipelines.forCall());
