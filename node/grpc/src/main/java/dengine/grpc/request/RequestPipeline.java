@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// Some of etcd's requests are not a single call to the engine, so their service executes them and
 /// uses [#track] for the other stages: watches, calls that wait for a lock or an election, and
 /// lease keepalives, which share one log entry among all callers. `RangeStream` submits its first
-/// query here, then reads its pages from the store.
+/// query here, then reads its pages from the store. The calls to an application's service are
+/// tracked too.
 ///
 /// Administration and authentication calls do not use a pipeline in any protocol.
 ///
@@ -65,6 +66,11 @@ public final class RequestPipeline {
     RequestContext context = RequestContext.ofRemote(caller, deadline);
     return new RequestPipeline(
         service, context, RequestAudit.ifEnabled(caller, origin), null, null);
+  }
+
+  /// How long a request may take.
+  public Duration deadline() {
+    return context.deadline();
   }
 
   /// See [RequestContext#minRevision].
@@ -124,7 +130,20 @@ public final class RequestPipeline {
   /// @param call names the request in the audit log
   /// @param subject the keys or name that it concerns; only called while the audit log is on
   public Outcome track(Metering metering, String call, Supplier<String> subject) {
+    return outcome(start(metering, call), call, subject);
+  }
+
+  /// Like [#track], for a subject that is not confidential, so the slow request log shows it too.
+  public Outcome trackByName(Metering metering, String call, Supplier<String> name) {
     Measurement measurement = start(metering, call);
+    if (measurement != null) {
+      measurement.show(name);
+    }
+    return outcome(measurement, call, name);
+  }
+
+  private Outcome outcome(
+      @Nullable Measurement measurement, String call, Supplier<String> subject) {
     return failure -> {
       if (measurement != null) {
         measurement.accept(null, failure);

@@ -69,6 +69,12 @@ final class PendingCall<T> {
 
   long number;
 
+  /// For a command of a service: a log index up to which no attempt was applied.
+  long since;
+
+  /// From when on the server owes a response to this attempt.
+  long dueAt;
+
   private @Nullable RejectedException lastRejection;
 
   /// The failure of an attempt that is known to have been applied.
