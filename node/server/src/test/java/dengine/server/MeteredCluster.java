@@ -5,7 +5,8 @@ import static java.util.stream.Collectors.toSet;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.EngineMetrics;
-import dengine.embedded.Replica;
+import dengine.embedded.ServiceReplica;
+import dengine.machine.Service;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import io.micrometer.core.instrument.Meter;
@@ -47,8 +48,10 @@ final class MeteredCluster implements AutoCloseable {
     String scraped = leader.scrapeMetrics();
     addTypes(scraped);
     SAMPLE.matcher(scraped).results().map(MatchResult::group).forEach(this::sample);
+    record Empty() {}
     try (var own =
-        Replica.start(EngineConfig.of(directory.resolve("replica")), NodeKind.Stateless::new)) {
+        ServiceReplica.start(
+            EngineConfig.of(directory.resolve("replica")), Service.of("empty", Empty::new))) {
       new EngineMetrics(own).bindTo(replica);
       addTypes(replica.scrape());
     }
@@ -112,7 +115,7 @@ final class MeteredCluster implements AutoCloseable {
     return leader.metrics().getMeters();
   }
 
-  /// The meters of a replica without peers.
+  /// The meters of a replica without peers, which runs a service.
   List<Meter> replicaMeters() {
     return replica.getMeters();
   }

@@ -37,7 +37,7 @@ final class MetricsReferenceTest {
   void theReferenceListsEveryMetricAsItIsScraped() {
     String head = Document.head("name", "for Prometheus", "type", "unit", "tags", "meaning");
     Map<String, String> tables = new LinkedHashMap<>();
-    for (String table : List.of("engine", "store", "commands", "services", "process")) {
+    for (String table : List.of("engine", "store", "commands", "service", "services", "process")) {
       tables.put(table, head);
     }
     byName().forEach((name, meter) -> tables.merge(table(name), row(meter), String::concat));
@@ -98,6 +98,9 @@ final class MetricsReferenceTest {
 
   /// Whose metric it is.
   private static String table(String name) {
+    if (name.startsWith("dengine.service.")) {
+      return "service";
+    }
     // Only a node with peers has the lag.
     boolean ofReplica =
         names(cluster.replicaMeters()).contains(name) || name.equals("dengine.raft.peer.lag");

@@ -12,8 +12,10 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedNode;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.Replica;
+import dengine.embedded.ServiceReplica;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StorageException;
+import dengine.machine.Service;
 import dengine.machine.SimpleStateMachine;
 import dengine.server.config.ConfigException;
 import dengine.tls.TlsFileException;
@@ -58,6 +60,16 @@ final class EngineProperties {
     NodeSettings settings = new NodeSettings(all, environment, directory.path(), true);
     var builder =
         Replica.builder(settings.config(), () -> machine)
+            .customize(settings::adjust)
+            .customize(this::customize)
+            .memory(memory());
+    return start(settings, builder::start);
+  }
+
+  <S, E> ServiceReplica<S, E> startService(Service<S, E> service) {
+    NodeSettings settings = new NodeSettings(all, environment, directory.path(), true);
+    var builder =
+        ServiceReplica.builder(settings.config(), service)
             .customize(settings::adjust)
             .customize(this::customize)
             .memory(memory());

@@ -5,6 +5,8 @@ import static dengine.spring.DEngineProperties.invalid;
 import dengine.api.Client;
 import dengine.api.Lifecycle;
 import dengine.embedded.Replica;
+import dengine.embedded.ServiceReplica;
+import dengine.machine.Service;
 import dengine.machine.SimpleStateMachine;
 import java.util.List;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -53,6 +55,26 @@ final class ReplicaAutoConfiguration {
   @ConditionalOnSingleCandidate(Replica.class)
   @ConditionalOnMissingBean
   Lifecycle dengineReplicaLifecycle(Replica<?, ?, ?> replica) {
+    return replica.lifecycle();
+  }
+
+  @Bean
+  @ConditionalOnSingleCandidate(Service.class)
+  @ConditionalOnMissingBean(ServiceReplica.class)
+  <S, E> ServiceReplica<S, E> dengineServiceReplica(
+      Service<S, E> service,
+      DEngineProperties properties,
+      DataDirectory directory,
+      ObjectProvider<EngineConfigCustomizer> customizers,
+      Environment environment) {
+    return new EngineProperties(properties, environment, directory, customizers)
+        .startService(service);
+  }
+
+  @Bean
+  @ConditionalOnSingleCandidate(ServiceReplica.class)
+  @ConditionalOnMissingBean
+  Lifecycle dengineServiceLifecycle(ServiceReplica<?, ?> replica) {
     return replica.lifecycle();
   }
 
