@@ -321,10 +321,12 @@ final class Rules {
         .because("time is an event: wait for what should happen, with a deadline");
   }
 
-  /// Applied to test classes too. The command starts processes as part of the product.
+  /// Applied to test classes too. The command and the simulator start processes as part of the
+  /// product.
   static ArchRule processesAreStartedByTheLauncher(String root) {
     String allowed =
-        "fixtures.process.Launcher|cli.dev.NodeCommand|cli.recipes.HeldProgram|cli.cluster.Screen";
+        "fixtures.process.Launcher|cli.dev.NodeCommand|cli.recipes.HeldProgram|cli.cluster.Screen"
+            + "|testkit.simulation.JvmReplay";
     return noClasses()
         .that()
         .resideInAPackage(root + "..")

@@ -34,9 +34,14 @@ public final class ServiceTypes<S, E> {
   final @Nullable JsonState<S> state;
 
   /// @throws IllegalArgumentException if a type is not supported
-  @SuppressWarnings("ReferenceEquality") // two empty states may be equal
   public ServiceTypes(Service<S, E> service) {
-    this.parts = service.parts();
+    this(service.parts());
+  }
+
+  /// Takes a copy of a service's parts, which must not change afterwards.
+  @SuppressWarnings("ReferenceEquality") // two empty states may be equal
+  public ServiceTypes(Service.Parts<S, E> parts) {
+    this.parts = parts;
     MachineName.requireValid(parts.name);
     if (parts.factory.get() == parts.factory.get()) {
       throw new IllegalArgumentException(

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// The command and result at each index, as the first node applied it. Every other node must apply
@@ -49,23 +48,26 @@ final class AppliedCommands {
   }
 
   /// The state that a user read, with its index and the state machine's version.
-  record Seen(long index, int version, @Nullable Object result) {}
+  ///
+  /// @param upgraded whether the node ran the new release
+  record Seen(long index, int version, boolean upgraded, @Nullable Object result) {}
 
   private final InvariantChecker checker;
-  private final UnaryOperator<@Nullable Object> comparable;
   private final TreeMap<Long, Applied> log = new TreeMap<>();
   private final Map<Long, Long> indexes = new HashMap<>();
   private final Map<Long, NodeException> rejections = new HashMap<>();
   private final List<Seen> reads = new ArrayList<>();
   private int replayVersion;
 
-  /// @param comparable returns the part of a result that must be equal on all nodes
-  AppliedCommands(InvariantChecker checker, UnaryOperator<@Nullable Object> comparable) {
-    this.comparable = comparable;
+  AppliedCommands(InvariantChecker checker) {
     this.checker = checker;
   }
 
   void applied(int node, long index, Applied applied) {
+    if (applied.result instanceof Step step && step.bug() != null) {
+      String what = "node %d: the service has a bug: at index %d %s".formatted(node, index, step);
+      throw checker.violated(new Violation(what, step.bug()));
+    }
     Applied known = log.putIfAbsent(index, applied);
     if (known == null) {
       Long elsewhere = applied.isCommand() ? indexes.putIfAbsent(applied.serial, index) : null;
@@ -80,15 +82,33 @@ final class AppliedCommands {
         known.isSameEntry(applied),
         node,
         "at index " + index + " it applied " + applied + ", but another node applied " + known);
-    require(
-        isSameResult(known.result, applied.result),
-        node,
-        "the machine is not deterministic: at index %d %s gave %s, elsewhere %s"
-            .formatted(index, applied, applied.result, known.result));
+    if (!isSameResult(known.result, applied.result)) {
+      throw violated(node, mismatch(index, applied, "elsewhere", known.result));
+    }
   }
 
-  private boolean isSameResult(@Nullable Object one, @Nullable Object other) {
-    return Objects.deepEquals(comparable.apply(one), comparable.apply(other));
+  private static boolean isSameResult(@Nullable Object one, @Nullable Object other) {
+    return one instanceof Step step && other instanceof Step peer
+        ? step.matches(peer)
+        : Objects.deepEquals(one, other);
+  }
+
+  private static String mismatch(long index, Applied entry, String where, @Nullable Object other) {
+    String problem = "the machine is not deterministic";
+    String difference = "";
+    if (entry.result instanceof Step step && other instanceof Step peer) {
+      difference = step.differenceFrom(peer);
+      if (!step.isSameRelease(peer)) {
+        problem = "the two releases behave differently at version " + entry.version;
+      }
+    }
+    return "%s: at index %d %s gave %s, %s %s%s"
+        .formatted(problem, index, entry, entry.result, where, other, difference);
+  }
+
+  /// The entries that have been applied, by index.
+  Map<Long, Applied> log() {
+    return log;
   }
 
   /// A user was told that a command will never be applied.
@@ -148,27 +168,35 @@ final class AppliedCommands {
   }
 
   /// Replays everything on a fresh state machine, which must return the same results and show the
-  /// same state to readers.
-  <M extends StateMachine> void replay(M machine, Function<M, ?> read) {
-    reads.sort(Comparator.comparingLong(Seen::index));
+  /// same state to readers. An old release stops where the version rises.
+  ///
+  /// @param upgraded whether the machine is of the new release, whose reads are then compared
+  <M extends StateMachine> void replay(M machine, Function<M, ?> read, boolean upgraded) {
+    List<Seen> own =
+        reads.stream()
+            .filter(seen -> seen.upgraded == upgraded)
+            .sorted(Comparator.comparingLong(Seen::index))
+            .toList();
+    replayVersion = 0;
     int next = 0;
     long expected = 1;
     for (Map.Entry<Long, Applied> entry : log.entrySet()) {
       long index = entry.getKey();
+      if (entry.getValue().version > machine.newestVersion()) {
+        break;
+      }
       if (index != expected++) {
         throw new Violation("nothing was applied at index " + (expected - 1));
       }
-      next = compare(next, index - 1, machine, read);
+      next = compare(own, next, index - 1, machine, read);
       EntryBatch batch = new EntryBatch(List.of(entry.getValue().toEntry(index)));
       useVersion(machine, entry.getValue().version);
       machine.apply(batch);
       if (!isSameResult(batch.result(0), entry.getValue().result)) {
-        throw new Violation(
-            "the machine is not deterministic: at index %d %s gave %s, in a replay %s"
-                .formatted(index, entry.getValue(), entry.getValue().result, batch.result(0)));
+        throw new Violation(mismatch(index, entry.getValue(), "in a replay", batch.result(0)));
       }
     }
-    int unused = compare(next, expected - 1, machine, read);
+    int unused = compare(own, next, expected - 1, machine, read);
     machine.close();
   }
 
@@ -180,10 +208,10 @@ final class AppliedCommands {
   }
 
   private <M extends StateMachine> int compare(
-      int from, long index, M machine, Function<M, ?> read) {
+      List<Seen> own, int from, long index, M machine, Function<M, ?> read) {
     int next = from;
-    while (next < reads.size() && reads.get(next).index <= index) {
-      Seen seen = reads.get(next);
+    while (next < own.size() && own.get(next).index <= index) {
+      Seen seen = own.get(next);
       useVersion(machine, seen.version);
       Object there = read.apply(machine);
       if (!Objects.deepEquals(seen.result, there)) {

@@ -1,14 +1,17 @@
 package dengine.testkit.simulation;
 
 import dengine.engine.spi.StateMachine;
+import dengine.machine.Service;
 import dengine.machine.SimpleStateMachine;
-import dengine.machine.typed.TypedAdapter;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.RunPlan;
+import java.io.Serializable;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -26,14 +29,15 @@ import org.jspecify.annotations.Nullable;
 ///     .run(200);
 /// ```
 ///
-/// That form takes a [SimpleStateMachine] and runs it as a [dengine.embedded.Replica] does. For a
-/// [StateMachine], use [#of(Supplier)] and [#commands].
+/// That form takes a [SimpleStateMachine] and runs it as a [dengine.embedded.Replica] does. Another
+/// takes a [Service]. For a [StateMachine], use [#of(Supplier)] and [#commands].
 ///
 /// The simulation checks that every node applies the same commands in the same order, with the same
 /// results and state. Acknowledged commands must be applied exactly once and in request order, and
 /// rejected commands never. No read may be older than an earlier response. Replaying the commands
 /// on a new machine must give the same outcome. These checks detect a machine that depends on a
-/// clock, on randomness or on the iteration order of a hash table.
+/// clock, on randomness or on the iteration order of a hash table. A [SimpleStateMachine] or
+/// [Service] is also replayed in other JVMs, where `Set.of` and `Map.of` have another order.
 ///
 /// The machine must keep everything in memory and start no threads. This class is not thread-safe.
 public final class ClusterSimulation<M extends StateMachine> {
@@ -54,16 +58,53 @@ public final class ClusterSimulation<M extends StateMachine> {
       long unknown,
       Map<String, Long> events) {}
 
-  /// The simulation of a [SimpleStateMachine]. Commands are submitted on any node and retried
-  /// through leader changes, and each must be applied at most once. Results are compared by
-  /// `equals`, and exceptions from `apply` by their class.
+  /// A factory of state machines that can be sent to another JVM. Write it as a constructor
+  /// reference, or as a lambda that captures only serializable values.
+  @FunctionalInterface
+  public interface Factory<M> extends Supplier<M>, Serializable {}
+
+  /// The simulation of a [SimpleStateMachine] or a [Service]. Commands are submitted on any node
+  /// and retried through leader changes, and each must be applied at most once. Results are
+  /// compared by `equals`, and exceptions from `apply` by their class.
+  ///
+  /// @param <M> the state machine, or the state of the service
   public static final class Typed<M> {
-    private final ClusterSimulation<?> simulation;
+    private final Object release;
+    private final ClusterSimulation<InspectedMachine> simulation;
     private Function<M, ?> read = machine -> 0;
     private @Nullable ToLongFunction<M> digest;
+    private Typed<?> newest = this;
+    private boolean replaysInOtherJvms = true;
 
-    private Typed(ClusterSimulation<?> simulation) {
-      this.simulation = simulation;
+    private Typed(Object release, Function<RandomGenerator, ?> commands) {
+      this.release = release;
+      this.simulation = new ClusterSimulation<>(this::newMachine, true);
+      InspectedMachine encoder = new InspectedMachine(release);
+      simulation.hasTimers = release instanceof Service;
+      simulation.commands = (random, wall) -> encoder.encode(commands.apply(random), wall);
+      simulation.read = machine -> machine.read(state -> read.apply(cast(state)));
+      // While a failure is explained, the steps compare the digests, because they know the command.
+      simulation.digest = machine -> simulation.explains ? 0 : digestOf(machine);
+    }
+
+    private InspectedMachine newMachine() {
+      InspectedMachine machine = new InspectedMachine(release);
+      if (simulation.explains) {
+        machine.explainSteps(this::digestOf);
+      }
+      return machine;
+    }
+
+    private long digestOf(InspectedMachine machine) {
+      ToLongFunction<M> given = digest;
+      return given == null
+          ? machine.digest().orElse(0)
+          : machine.read(state -> given.applyAsLong(cast(state)));
+    }
+
+    @SuppressWarnings("unchecked") // the release has made it
+    private M cast(Object state) {
+      return (M) state;
     }
 
     /// The query that readers run on any node. Its results are compared by `equals`, and arrays by
@@ -81,6 +122,43 @@ public final class ClusterSimulation<M extends StateMachine> {
       return this;
     }
 
+    /// Restarts the nodes with the next release one by one during each run. Until the cluster
+    /// version has risen, both releases must have the same results and digests, and must read each
+    /// other's commands and snapshots.
+    ///
+    /// @param next the new release, with the commands, reads and digest of the nodes that run it
+    /// @throws IllegalArgumentException if only one of the two is a service, if their names differ,
+    ///     or if `next` has an upgrade of its own
+    public Typed<M> upgradeTo(Typed<?> next) {
+      if (!kind().equals(next.kind())) {
+        throw new IllegalArgumentException(
+            "%s cannot be upgraded to %s; both must be of the same kind, and have the same name"
+                .formatted(kind(), next.kind()));
+      }
+      if (next.simulation.next != null) {
+        throw new IllegalArgumentException(
+            "the next release has an upgrade of its own; simulate one upgrade at a time");
+      }
+      newest = next;
+      simulation.next = next.simulation;
+      return this;
+    }
+
+    private String kind() {
+      return release instanceof Service<?, ?> service
+          ? "the service \"" + service.parts().name + '"'
+          : "the state machine \""
+              + ((SimpleStateMachine<?, ?>) ((Supplier<?>) release).get()).name()
+              + '"';
+    }
+
+    /// Starts no other JVMs. They find iteration orders that differ between processes, but they
+    /// take a few seconds, and run the static initializer of the class that defines the factory.
+    public Typed<M> withoutOtherJvms() {
+      replaysInOtherJvms = false;
+      return this;
+    }
+
     /// See [ClusterSimulation#from].
     public Typed<M> from(long seed) {
       simulation.from(seed);
@@ -93,9 +171,24 @@ public final class ClusterSimulation<M extends StateMachine> {
       return this;
     }
 
-    /// See [ClusterSimulation#run].
+    /// See [ClusterSimulation#run]. The first runs are then replayed in other JVMs. If that is not
+    /// possible, a warning is logged, and an event in the report gives the reason.
     public Report run(int seeds) {
-      return simulation.run(seeds);
+      JvmReplay replay = replaysInOtherJvms && seeds > 0 ? new JvmReplay(newest.release) : null;
+      simulation.replay = replay;
+      Report report = simulation.run(seeds);
+      if (replay == null) {
+        return report;
+      }
+      Map<String, Long> events = new TreeMap<>(report.events);
+      events.putAll(replay.run());
+      return new Report(
+          report.seeds,
+          report.clusterSeconds,
+          report.elections,
+          report.answered,
+          report.unknown,
+          events);
     }
 
     ClusterSimulation<?> simulation() {
@@ -106,13 +199,22 @@ public final class ClusterSimulation<M extends StateMachine> {
   /// @param requiredVersion of the state machine. Only a submitted command carries it
   record Command(byte[] bytes, int requiredVersion) {}
 
+  /// How much faster time passes for a service, by seed. A run lasts only a few seconds.
+  private static final List<Long> SPEEDS = List.of(1L, 10_000L, 100L, 1_000_000L);
+
   private final Supplier<M> machines;
   private final boolean submits;
-  private Function<RandomGenerator, Command> commands =
-      random -> new Command(new byte[] {(byte) random.nextInt()}, 1);
+  private BiFunction<RandomGenerator, Long, Command> commands =
+      (random, wallMillis) -> new Command(new byte[] {(byte) random.nextInt()}, 1);
   private Function<M, ?> read = machine -> 0;
   private ToLongFunction<M> digest = machine -> 0;
   private RunPlan first = RunPlan.of(1);
+  private boolean hasTimers;
+  private @Nullable ClusterSimulation<M> next;
+  private @Nullable JvmReplay replay;
+
+  /// Whether a failed run is being repeated to find the command and the states.
+  private boolean explains;
 
   private ClusterSimulation(Supplier<M> machines, boolean submits) {
     this.machines = machines;
@@ -126,7 +228,8 @@ public final class ClusterSimulation<M extends StateMachine> {
     return new ClusterSimulation<>(machines, false);
   }
 
-  /// Simulates clusters of replicas of this machine.
+  /// Simulates clusters of replicas of this machine. It is replayed in other JVMs only if the
+  /// supplier is serializable or in a static field; see [#of(Factory, Function)].
   ///
   /// @param machines returns a new, empty machine each time
   /// @param commands generates a command, and takes all randomness from its argument
@@ -135,27 +238,38 @@ public final class ClusterSimulation<M extends StateMachine> {
   public static <M extends SimpleStateMachine<C, ?>, C> Typed<M> of(
       Supplier<M> machines, Function<RandomGenerator, ? extends C> commands) {
     SubmittedCommands.requireAccess();
-    var simulation = new ClusterSimulation<>(() -> new TypedAdapter<M, C>(machines), true);
-    TypedAdapter<M, C> encoder = simulation.machines.get();
-    simulation.commands =
-        random -> {
-          C command = commands.apply(random);
-          return new Command(encoder.encode(command), encoder.requiredVersionOf(command));
-        };
-    Typed<M> typed = new Typed<>(simulation);
-    simulation.read = adapter -> adapter.read(typed.read);
-    simulation.digest =
-        adapter -> {
-          ToLongFunction<M> digest = typed.digest;
-          return digest == null ? adapter.digest().orElse(0) : adapter.read(digest::applyAsLong);
-        };
-    return typed;
+    return new Typed<>(machines, commands);
+  }
+
+  /// Like [#of(Supplier, Function)]. The compiler chooses this method for a lambda or a constructor
+  /// reference, so that other JVMs can create the machine.
+  public static <M extends SimpleStateMachine<C, ?>, C> Typed<M> of(
+      Factory<M> machines, Function<RandomGenerator, ? extends C> commands) {
+    SubmittedCommands.requireAccess();
+    return new Typed<>(machines, commands);
+  }
+
+  /// Simulates clusters that run this service. The nodes must agree on results, rejections, timers,
+  /// events and states. Any exception other than a `CommandRejectedException` fails the run.
+  ///
+  /// Depending on the seed, time passes up to a million times faster, so that long timers fire too.
+  ///
+  /// @param service other JVMs can replay it if it comes from a static field, or a static method
+  ///     without parameters, in the class of its state or in the test
+  /// @param commands generates a command, and takes all randomness from its argument
+  /// @throws IllegalArgumentException if a type of the service is not supported
+  /// @throws IllegalStateException if the engine is on the module path
+  public static <S> Typed<S> of(
+      Service<S, ?> service,
+      Function<RandomGenerator, ? extends dengine.api.service.Command<?>> commands) {
+    SubmittedCommands.requireServiceAccess();
+    return new Typed<>(service, commands);
   }
 
   /// Sets the command generator, which must take all randomness from its argument. By default, each
   /// command is one random byte.
   public ClusterSimulation<M> commands(Function<RandomGenerator, byte[]> source) {
-    this.commands = random -> new Command(source.apply(random), 1);
+    this.commands = (random, wallMillis) -> new Command(source.apply(random), 1);
     return this;
   }
 
@@ -200,15 +314,16 @@ public final class ClusterSimulation<M extends StateMachine> {
     Optional<SimulationBatch.Failure> failure = simulationBatch.runHere(seeds);
     if (failure.isPresent()) {
       SimulationBatch.Failure failed = failure.get();
+      Throwable cause = submits ? explain(systemUnderTest, failed) : failed.cause();
       RunPlan smallest = new FailureShrinker(systemUnderTest).shrink(failed.plan());
       throw new Violation(
           "%s%nrepeat: .from(%d).run(1)%nsmallest run found, %s: .like(\"%s\").run(1)"
               .formatted(
-                  failed.cause().getMessage(),
+                  cause.getMessage(),
                   failed.plan().seed(),
                   FailureShrinker.describe(smallest),
                   smallest.flags()),
-          failed.cause());
+          cause);
     }
     BatchStatistics batchStatistics = simulationBatch.batchStatistics();
     return new Report(
@@ -220,6 +335,42 @@ public final class ClusterSimulation<M extends StateMachine> {
         batchStatistics.marks());
   }
 
+  /// Repeats a failed run while saving the state after every entry, which is too slow to do always.
+  private Throwable explain(SystemUnderTest systemUnderTest, SimulationBatch.Failure failed) {
+    setExplains(true);
+    try {
+      return new SimulationBatch(systemUnderTest, failed.plan(), false)
+          .runHere(1)
+          .map(SimulationBatch.Failure::cause)
+          .filter(Step::isExplained)
+          .orElse(failed.cause());
+    } finally {
+      setExplains(false);
+    }
+  }
+
+  private void setExplains(boolean value) {
+    explains = value;
+    next().ifPresent(release -> release.explains = value);
+  }
+
+  /// The release to which the nodes are upgraded.
+  Optional<ClusterSimulation<M>> next() {
+    return Optional.ofNullable(next);
+  }
+
+  /// How many times faster time passes for the machine in the run with this seed.
+  long speed(long seed) {
+    return hasTimers ? SPEEDS.get(Math.floorMod(seed, SPEEDS.size())) : 1;
+  }
+
+  /// A run with this log has passed.
+  void passed(long seed, Map<Long, AppliedCommands.Applied> log) {
+    if (replay != null) {
+      replay.record(seed, log);
+    }
+  }
+
   SystemUnderTest.Workload workload(
       SimulatedCluster cluster, @Nullable SubmittedCommands submitted) {
     return new CommandWorkload<>(cluster, this, unused -> machines.get(), submitted);
@@ -229,7 +380,8 @@ public final class ClusterSimulation<M extends StateMachine> {
     return machines;
   }
 
-  Function<RandomGenerator, Command> commands() {
+  /// Takes the wall clock of the node that submits the command.
+  BiFunction<RandomGenerator, Long, Command> commands() {
     return commands;
   }
 

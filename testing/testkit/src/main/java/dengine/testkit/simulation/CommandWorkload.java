@@ -17,6 +17,7 @@ import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.testkit.simulation.scenario.RunParameters;
+import dengine.testkit.simulation.workload.RollingUpgrade;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,12 +42,14 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
     private final Node node;
     private final RecordingStateMachine<M> machine;
     private final SubmittedCommands.@Nullable Session session;
+    private final boolean upgraded;
 
     Running(
         Node node, RecordingStateMachine<M> machine, SubmittedCommands.@Nullable Session session) {
       this.node = node;
       this.machine = machine;
       this.session = session;
+      this.upgraded = upgrade.isUpgraded(node.id());
     }
 
     @Override
@@ -61,7 +64,8 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
 
     @Override
     public long digest() {
-      return ofMachine.digest().applyAsLong(machine.machine());
+      cluster.coverage().hitIf(upgraded && machine.version() > firstVersion, "version raised");
+      return release(upgraded).digest().applyAsLong(machine.machine());
     }
   }
 
@@ -75,6 +79,9 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
   private final AppliedCommands appliedCommands;
   private final Map<Integer, Integer> guesses = new TreeMap<>();
   private final boolean takesSnapshots;
+  private final int firstVersion;
+  private final RollingUpgrade upgrade;
+  private final long speed;
   private boolean over;
   private boolean judged;
   private long serials;
@@ -98,11 +105,16 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
     this.random = cluster.random();
     this.parameters = cluster.parameters();
     this.ofMachine = ofMachine;
-    this.appliedCommands =
-        new AppliedCommands(
-            cluster.checker(),
-            submitted == null ? result -> result : SubmittedCommands::comparable);
-    this.takesSnapshots = takesSnapshots(ofMachine.machines().get());
+    this.appliedCommands = new AppliedCommands(cluster.checker());
+    this.upgrade = new RollingUpgrade(cluster);
+    this.speed = ofMachine.speed(cluster.plan().seed());
+    M sample = ofMachine.machines().get();
+    this.firstVersion = sample.newestVersion();
+    this.takesSnapshots = takesSnapshots(sample);
+  }
+
+  private ClusterSimulation<M> release(boolean upgraded) {
+    return upgraded ? ofMachine.next().orElseThrow() : ofMachine;
   }
 
   private static boolean takesSnapshots(StateMachine machine) {
@@ -115,9 +127,17 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
 
   @Override
   public SystemUnderTest.RunningNode start(SystemUnderTest.Parts parts) {
+    return ofMachine.next().isEmpty()
+        ? startNode(parts)
+        : upgrade.start(parts, () -> startNode(parts));
+  }
+
+  private Running startNode(SystemUnderTest.Parts parts) {
+    M inner =
+        upgrade.isUpgraded(parts.id()) ? release(true).machines().get() : nodeMachines.apply(parts);
     RecordingStateMachine<M> machine =
-        new RecordingStateMachine<>(
-            parts.id(), nodeMachines.apply(parts), appliedCommands, parameters.slowMachine());
+        new RecordingStateMachine<>(parts.id(), inner, appliedCommands, parameters.slowMachine());
+    machine.runTimers(speed, () -> !over);
     SubmittedCommands.Session session = submitted == null ? null : submitted.open(parts, machine);
     MetaStore.Identity identity = new MetaStore.Identity(SimulatedMachine.CLUSTER, parts.id());
     Membership initial = parts.machine().initial();
@@ -161,6 +181,9 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
 
   @Override
   public void begin() {
+    if (ofMachine.next().isPresent()) {
+      upgrade.begin();
+    }
     for (int user = 1; user <= parameters.clients(); user++) {
       next(user);
     }
@@ -190,7 +213,16 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
 
   @Override
   public void judge() {
-    appliedCommands.replay(ofMachine.machines().get(), ofMachine.read());
+    M machine = ofMachine.machines().get();
+    appliedCommands.replay(machine, ofMachine.read(), false);
+    if (ofMachine.next().isPresent()) {
+      machine = release(true).machines().get();
+      appliedCommands.replay(machine, release(true).read(), true);
+    }
+    if (machine instanceof InspectedMachine inspected && inspected.timersFired() > 0) {
+      cluster.coverage().addAll(Map.of("timer fired", inspected.timersFired()));
+    }
+    ofMachine.passed(cluster.plan().seed(), appliedCommands.log());
     judged = true;
   }
 
@@ -251,7 +283,10 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
 
     void propose() {
       long serial = ++serials;
-      ClusterSimulation.Command generated = ofMachine.commands().apply(random);
+      long gained = (speed - 1) * (scheduler.now() / RunParameters.MILLI);
+      long wallMillis = process == null ? 0 : process.wallMillis() + gained;
+      ClusterSimulation.Command generated =
+          release(upgrade.isUpgraded(machine.id())).commands().apply(random, wallMillis);
       byte[] command = RecordingStateMachine.withSerial(serial, generated.bytes());
       Completion completion =
           (result, failure) -> {
@@ -295,7 +330,7 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
                     .node
                     .read(
                         asksAnyNode(user),
-                        () -> look(running.machine),
+                        () -> look(running),
                         Runnable::run,
                         parameters.deadline())
                     .handle((seen, failure) -> ended(failure, running, seen));
@@ -316,7 +351,7 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
     void readWithLease() {
       on(
           running -> {
-            Optional<Seen> seen = running.node.readWithLease(() -> look(running.machine));
+            Optional<Seen> seen = running.node.readWithLease(() -> look(running));
             ended(
                 null,
                 () -> {
@@ -326,8 +361,10 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
           });
     }
 
-    private Seen look(RecordingStateMachine<M> from) {
-      return new Seen(from.lastIndex(), from.version(), ofMachine.read().apply(from.machine()));
+    private Seen look(Running running) {
+      RecordingStateMachine<M> from = running.machine;
+      Object result = release(running.upgraded).read().apply(from.machine());
+      return new Seen(from.lastIndex(), from.version(), running.upgraded, result);
     }
 
     private void see(Running running, Seen seen) {

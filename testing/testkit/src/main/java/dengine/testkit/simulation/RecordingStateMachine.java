@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.ConcurrentModificationException;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,8 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   private final M machine;
   private final AppliedCommands appliedCommands;
   private final boolean slow;
+  private long speed = 1;
+  private BooleanSupplier hasTimers = () -> false;
   private long lastIndex;
   private int version;
 
@@ -43,6 +46,21 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
     this.appliedCommands = appliedCommands;
     this.slow = slow;
     this.lastIndex = machine.appliedIndex();
+  }
+
+  /// Passes the machine's deadlines on to the node.
+  ///
+  /// @param factor how many times faster time passes for the machine
+  /// @param enabled false once the log should stop growing, so that the nodes can converge
+  void runTimers(long factor, BooleanSupplier enabled) {
+    speed = factor;
+    hasTimers = enabled;
+  }
+
+  @Override
+  public long nextDeadline() {
+    long deadline = hasTimers.getAsBoolean() ? machine.nextDeadline() : Long.MAX_VALUE;
+    return deadline == Long.MAX_VALUE ? deadline : Math.ceilDiv(deadline, speed);
   }
 
   static byte[] withSerial(long serial, byte[] command) {
@@ -120,7 +138,7 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
       AppliedCommands.Applied applied =
           new AppliedCommands.Applied(
               batch.term(i),
-              batch.time(i),
+              watched.time(i),
               version,
               batch.isCommand(i) ? watched.serial(i) : 0,
               batch.isCommand(i) ? watched.command(i) : new byte[0],
@@ -316,12 +334,17 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   }
 
   /// The same batch without the serial numbers.
-  private static final class Watched extends ForwardingBatch {
+  private final class Watched extends ForwardingBatch {
     private final @Nullable Object[] results;
 
     Watched(Batch batch) {
       super(batch);
       this.results = new @Nullable Object[batch.size()];
+    }
+
+    @Override
+    public long time(int i) {
+      return super.time(i) * speed;
     }
 
     long serial(int i) {

@@ -8,12 +8,10 @@ import dengine.engine.spi.StorageEngine;
 import dengine.machine.SimpleStateMachine;
 import dengine.machine.session.DeduplicatingMachine;
 import dengine.machine.session.Submitter;
-import dengine.machine.typed.TypedAdapter;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import java.time.Duration;
 import java.util.function.BiFunction;
-import org.jspecify.annotations.Nullable;
 
 /// Gives the nodes of one run the sessions and retries of a [dengine.embedded.Replica].
 final class SubmittedCommands {
@@ -95,10 +93,16 @@ final class SubmittedCommands {
     }
   }
 
-  /// Replaces an exception from `apply` with its class. Exceptions have no `equals`, and the JVM
-  /// may drop the message of one that it throws often.
-  static @Nullable Object comparable(@Nullable Object result) {
-    return result instanceof TypedAdapter.Failure failure ? failure.cause().getClass() : result;
+  /// Like [#requireAccess], for a service.
+  static void requireServiceAccess() {
+    Module engine = SimpleStateMachine.class.getModule();
+    if (!engine.isExported("dengine.machine.service", SubmittedCommands.class.getModule())) {
+      throw new IllegalStateException(
+          ("the simulation of a Service uses internal packages of %s. Run the test on the class"
+                  + " path (in Surefire: <useModulePath>false</useModulePath>)")
+              .formatted(engine.getName()));
+    }
+    requireAccess();
   }
 
   /// Prepares the state machine as a replica does.

@@ -52,7 +52,7 @@ final class ExactlyOnceSimulationTest {
 
   @Test
   void sameSeedGivesTheSameReport() {
-    var simulation = ClusterSimulation.of(Ledger::new, Ledger::command).reads(Ledger::total);
+    var simulation = ClusterSimulation.of(Ledger::new, Ledger::command).reads(Ledger::total).withoutOtherJvms();
 
     ClusterSimulation.Report report = simulation.from(2).run(1);
 

@@ -42,6 +42,11 @@ public final class CommittedLogChecker {
         .toList();
   }
 
+  /// The cluster time of a committed entry, in milliseconds.
+  public long timeAt(long index) {
+    return entry(index).time();
+  }
+
   Position last() {
     return entries.isEmpty() ? Position.ORIGIN : entries.getLast().position();
   }

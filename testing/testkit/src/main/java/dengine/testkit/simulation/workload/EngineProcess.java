@@ -97,7 +97,7 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
     parts.process().offer(new ClientServices(members, engine.requests(), bounds).services());
   }
 
-  private static EngineConfig config(SimulatedCluster cluster, SystemUnderTest.Parts parts) {
+  static EngineConfig config(SimulatedCluster cluster, SystemUnderTest.Parts parts) {
     int id = parts.id();
     Membership initial = parts.machine().initial();
     if (initial.equals(Membership.NONE)) {

@@ -1,0 +1,118 @@
+package dengine.testkit.simulation;
+
+import dengine.api.service.CommandRejectedException;
+import dengine.json.JsonState;
+import dengine.machine.Context;
+import dengine.machine.Service;
+import dengine.machine.service.ServiceActivity;
+import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceTypes;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// One node's copy of a service, which records what its commands and timers do.
+final class TracedService<S, E> {
+
+  private final Service.Parts<S, E> parts;
+  private final ServiceTypes<S, E> types;
+  private final ServiceActivity activity;
+  private final List<String> calls = new ArrayList<>();
+  private @Nullable Exception bug;
+
+  TracedService(Service<S, E> service) {
+    this.parts = service.parts();
+    parts.commands.replaceAll(
+        (type, operation) ->
+            (state, command, context) ->
+                trace(command, context, traced -> operation.apply(state, command, traced)));
+    parts.timers.replaceAll(
+        (type, action) ->
+            (state, timer, context) -> {
+              var unused =
+                  trace(
+                      timer,
+                      context,
+                      traced -> {
+                        action.apply(state, timer, traced);
+                        return null;
+                      });
+            });
+    this.types = new ServiceTypes<>(parts);
+    this.activity = new ServiceActivity(types);
+  }
+
+  ServiceMachine<S, E> newMachine() {
+    return new ServiceMachine<>(types, activity, ServiceMachine.Capacities.STANDARD);
+  }
+
+  /// @throws dengine.api.InvalidRequestException if the service does not have this command
+  void requireCommand(Object command) {
+    types.requireCommand(command);
+  }
+
+  /// The number of timers that have fired.
+  long timersFired() {
+    return activity.timersFired();
+  }
+
+  /// What has happened since the last call.
+  Step takeStep(Object release, Step.@Nullable Details details) {
+    Step step = new Step(release, "[" + String.join("; ", calls) + "]", bug, details);
+    calls.clear();
+    bug = null;
+    return step;
+  }
+
+  /// Writes the application's part of a machine's state.
+  void writeState(Object state, OutputStream out) throws IOException {
+    @SuppressWarnings("unchecked") // it belongs to one of the machines above
+    S typed = (S) state;
+    if (parts.stateCodec == null) {
+      new JsonState<>(parts.factory).write(typed, out);
+    } else {
+      out.write(parts.stateCodec.encode(typed));
+    }
+  }
+
+  private @Nullable Object trace(
+      Object request, Context<E> context, Function<Context<E>, @Nullable Object> function) {
+    StringBuilder call = new StringBuilder(ValueText.of(request));
+    try {
+      Object result = function.apply(recording(context, call));
+      calls.add(result == null ? call.toString() : call + " returned " + ValueText.of(result));
+      return result;
+    } catch (CommandRejectedException rejection) {
+      calls.add(ValueText.of(request) + " was rejected");
+      throw rejection;
+    } catch (Exception thrown) { // other languages need not declare checked exceptions
+      calls.add(ValueText.of(request) + " threw " + thrown.getClass().getName());
+      bug = bug == null ? thrown : bug;
+      throw thrown;
+    }
+  }
+
+  /// Records the calls that change something, which are those without a result.
+  @SuppressWarnings("unchecked") // the proxy only forwards
+  private Context<E> recording(Context<E> context, StringBuilder call) {
+    return (Context<E>)
+        Proxy.newProxyInstance(
+            Context.class.getClassLoader(),
+            new Class<?>[] {Context.class},
+            (unused, method, arguments) -> {
+              if (method.getReturnType() == void.class) {
+                call.append(' ').append(method.getName()).append(ValueText.of(arguments));
+              }
+              try {
+                return method.invoke(context, arguments);
+              } catch (InvocationTargetException thrown) {
+                throw thrown.getCause();
+              }
+            });
+  }
+}

@@ -1,0 +1,93 @@
+package dengine.testkit.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.fixtures.TestSeed;
+import dengine.testkit.simulation.scenario.RunPlan;
+import dengine.testkit.simulation.workload.ServiceBug;
+import dengine.testkit.simulation.workload.ServiceWorkload;
+import java.util.Map;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// The timers, events, consumers, remote callers and upgrades of a service, under all faults.
+final class ServiceSimulationTest {
+
+  private static final int SEEDS = Integer.getInteger("service.seeds", 60);
+  private static final int SEEDS_TO_FIND_A_BUG = 300;
+  private static final Logger ENGINE = Logger.getLogger("dengine");
+
+  @BeforeEach
+  void disableLogging() {
+    ENGINE.setLevel(Level.OFF);
+  }
+
+  @AfterEach
+  void enableLogging() {
+    ENGINE.setLevel(null);
+  }
+
+  @Test
+  void aSeedGivesTheSameCorrectRunTwice() {
+    assertThat(eventsOf(2, true)).containsKeys("timer for a delay fired", "feed full", "upgraded");
+  }
+
+  @Test
+  @Tag("slow")
+  void serviceKeepsItsGuaranteesUnderEveryFault() {
+    assertThat(eventsOf(SEEDS, false))
+        .containsKeys(
+            "timer for a delay fired",
+            "timer for a time of day fired",
+            "timer replaced or cancelled",
+            "JUMP_CLOCK",
+            "resumed at start",
+            "snapshot received",
+            "subscriber fell behind the feed",
+            "event consumed again",
+            "new command applied",
+            "digests compared");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "TIMER_IS_EARLY, 'fired early, after'",
+    "TIME_OF_DAY_IS_EARLY, 'fired early, at'",
+    "TIMER_FIRES_TWICE, fired twice",
+    "TIMER_IS_LOST, never fired",
+    "WORKER_OVERSLEEPS, ms late",
+    "EVENT_IS_LOST, is not the event that was published",
+    "POSITION_IS_INCLUSIVE, a subscriber got event",
+    "CONSUMER_FAILURE_IS_IGNORED, the consumer has missed",
+    "CONSUMER_IS_NOT_REGISTERED, a stuck consumer stops no commands",
+    "MEANING_FOLLOWS_THE_RELEASE, another node Call",
+    "NEW_COMMAND_IS_NOT_HELD_BACK, stopped itself"
+  })
+  @Tag("slow")
+  void injectedBugIsFound(ServiceBug bug, String message) {
+    assertThat(batch(bug, false).runHere(SEEDS_TO_FIND_A_BUG))
+        .hasValueSatisfying(failure -> assertThat(failure.cause()).hasMessageContaining(message));
+  }
+
+  private static Map<String, Long> eventsOf(int seeds, boolean twice) {
+    SimulationBatch batch = batch(ServiceBug.NONE, twice);
+    batch
+        .runHere(seeds)
+        .ifPresent(
+            failure -> {
+              throw new AssertionError("seed " + failure.plan().seed(), failure.cause());
+            });
+    return batch.batchStatistics().marks();
+  }
+
+  private static SimulationBatch batch(ServiceBug bug, boolean twice) {
+    return new SimulationBatch(
+        cluster -> new ServiceWorkload(cluster, bug), RunPlan.of(TestSeed.get()), twice);
+  }
+}

@@ -1,0 +1,227 @@
+package dengine.testkit.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.api.service.Command;
+import dengine.api.service.CommandRejectedException;
+import dengine.machine.Context;
+import dengine.machine.Service;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/// A user simulates a service, and an upgrade between two releases.
+final class TypedSimulationTest {
+
+  private static final Logger ENGINE = Logger.getLogger("dengine");
+
+  /// Fails as soon as it can, so that there is little to shrink.
+  private static final String SMALL_RUN = "--from 1 --nodes 3 --horizon 12";
+
+  record Hold(int seat) implements Command<Held> {}
+
+  record Held(int seat) {}
+
+  record Expire(int seat) {}
+
+  record Freed(int seat) {}
+
+  record Clear() implements Command<Void> {}
+
+  static class Seats {
+    final TreeMap<Integer, Long> held = new TreeMap<>();
+
+    Held hold(Hold command, Context<Freed> context) {
+      if (held.putIfAbsent(command.seat, context.index()) != null) {
+        throw new CommandRejectedException("taken");
+      }
+      context.schedule("seat " + command.seat, Duration.ofMinutes(10), new Expire(command.seat));
+      return new Held(command.seat);
+    }
+
+    void expire(Expire timer, Context<Freed> context) {
+      held.remove(timer.seat);
+      context.publish(new Freed(timer.seat));
+    }
+  }
+
+  /// The state of the second release has a new field.
+  static final class AuditedSeats extends Seats {
+    final List<Long> cleared = new ArrayList<>();
+
+    void clear(Clear unused, Context<Freed> context) {
+      held.clear();
+      cleared.add(context.index());
+    }
+  }
+
+  @BeforeEach
+  void disableLogging() {
+    ENGINE.setLevel(Level.OFF);
+  }
+
+  @AfterEach
+  void enableLogging() {
+    ENGINE.setLevel(null);
+  }
+
+  private static Hold hold(RandomGenerator random) {
+    return new Hold(random.nextInt(20));
+  }
+
+  private static ClusterSimulation.Typed<Seats> seats(Service.Action<Seats, Expire, Freed> expire) {
+    var service =
+        Service.of("seats", Seats::new, Freed.class)
+            .command(Hold.class, Seats::hold)
+            .timer(Expire.class, expire);
+    return ClusterSimulation.of(service, TypedSimulationTest::hold)
+        .reads(seats -> seats.held.size())
+        .withoutOtherJvms();
+  }
+
+  private static ClusterSimulation.Typed<AuditedSeats> secondRelease(
+      Service.Action<AuditedSeats, Expire, Freed> expire, Class<?>... introduced) {
+    var service =
+        Service.of("seats", AuditedSeats::new, Freed.class)
+            .command(Hold.class, Seats::hold)
+            .action(Clear.class, AuditedSeats::clear)
+            .timer(Expire.class, expire)
+            .version(2, introduced);
+    return ClusterSimulation.of(
+            service, random -> random.nextInt(10) == 0 ? new Clear() : hold(random))
+        .reads(seats -> seats.cleared.size());
+  }
+
+  @Test
+  void timersOfTenMinutesFireAndRejectionsAreNoFailure() {
+    assertThat(seats(Seats::expire).run(1).events().get("timer fired")).isGreaterThan(10);
+  }
+
+  @Test
+  @Tag("slow")
+  void exceptionFromATimerFailsTheRun() {
+    var simulation =
+        seats(
+            (seats, timer, context) -> {
+              throw new IllegalStateException("no such seat");
+            });
+
+    assertThatThrownBy(() -> simulation.like(SMALL_RUN).run(10))
+        .isInstanceOf(Violation.class)
+        .hasMessageContainingAll("the service has a bug", "Expire(", "IllegalStateException")
+        .hasRootCauseMessage("no such seat");
+  }
+
+  @Test
+  @Tag("slow")
+  void eventThatDiffersBetweenNodesIsShown() {
+    var simulation =
+        seats((seats, timer, context) -> context.publish(new Freed(seats.hashCode())));
+
+    assertThatThrownBy(() -> simulation.like(SMALL_RUN).run(10))
+        .hasMessageContainingAll("not deterministic", "publish[Freed(seat=");
+  }
+
+  @Test
+  @Tag("slow")
+  void stateThatDiffersBetweenNodesIsShownAsJson() {
+    var simulation = seats((seats, timer, context) -> seats.held.put(-7, (long) seats.hashCode()));
+
+    assertThatThrownBy(() -> simulation.like(SMALL_RUN).run(10))
+        .hasMessageContainingAll(
+            "not deterministic",
+            "command: ",
+            "state:     {\"held\":{\"-7\":",
+            "elsewhere: {\"held\":{\"-7\":");
+  }
+
+  @Test
+  @Tag("slow")
+  void releaseWithANewFieldAndANewCommandPasses() {
+    var simulation = seats(Seats::expire).upgradeTo(secondRelease(Seats::expire, Clear.class));
+
+    assertThat(simulation.run(12).events()).containsKeys("upgraded", "version raised");
+  }
+
+  @Test
+  @Tag("slow")
+  void releaseThatChangesATimerBeforeTheVersionRisesIsFound() {
+    var eager = secondRelease((seats, timer, context) -> seats.held.clear(), Clear.class);
+
+    assertThatThrownBy(() -> seats(Seats::expire).upgradeTo(eager).like(SMALL_RUN).run(10))
+        .hasMessageContainingAll("the two releases behave differently at version 1", "state: ");
+  }
+
+  @Test
+  @Tag("slow")
+  void newCommandWithoutAVersionIsFound() {
+    var simulation = seats(Seats::expire).upgradeTo(secondRelease(Seats::expire));
+
+    assertThatThrownBy(() -> simulation.like(SMALL_RUN).run(10))
+        .isInstanceOf(Violation.class)
+        .hasStackTraceContaining("cannot be decoded");
+  }
+
+  /// The first release of [Ledger].
+  private static class OldLedger extends Ledger {
+    @Override
+    public String name() {
+      return "Ledger";
+    }
+
+    @Override
+    public int newestVersion() {
+      return 1;
+    }
+  }
+
+  private static ClusterSimulation.Typed<OldLedger> oldLedger() {
+    return ClusterSimulation.of(OldLedger::new, random -> (byte) random.nextInt(2, 20))
+        .withoutOtherJvms();
+  }
+
+  @Test
+  @Tag("slow")
+  void simpleMachineIsUpgraded() {
+    var next = ClusterSimulation.of(Ledger::new, Ledger::command).reads(Ledger::total);
+
+    assertThat(oldLedger().upgradeTo(next).run(12).events()).containsKey("version raised");
+  }
+
+  @Test
+  @Tag("slow")
+  void simpleMachineThatIgnoresTheVersionIsFound() {
+    class Eager extends Ledger {
+      @Override
+      public String name() {
+        return "Ledger";
+      }
+
+      @Override
+      public void setVersion(int unused) {
+        super.setVersion(2);
+      }
+    }
+    var simulation = oldLedger().upgradeTo(ClusterSimulation.of(Eager::new, Ledger::command));
+
+    assertThatThrownBy(() -> simulation.like(SMALL_RUN).run(10))
+        .hasMessageContainingAll("the two releases behave differently", "state:     0x");
+  }
+
+  @Test
+  void upgradeToAnotherServiceIsRejected() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> seats(Seats::expire).upgradeTo(oldLedger()))
+        .withMessageContainingAll("the service \"seats\"", "the state machine \"Ledger\"");
+  }
+}

@@ -1,0 +1,152 @@
+package dengine.testkit.simulation.workload;
+
+import static dengine.testkit.simulation.scenario.RunParameters.MILLI;
+
+import dengine.api.ClosedException;
+import dengine.api.CompactedException;
+import dengine.api.EngineStoppedException;
+import dengine.api.service.Event;
+import dengine.api.service.Subscription;
+import dengine.embedded.ServiceReplica;
+import dengine.testkit.simulation.machine.NodeProcess;
+import dengine.testkit.simulation.machine.SimulatedCluster;
+import dengine.testkit.simulation.machine.SimulatedMachine;
+import dengine.testkit.simulation.workload.Reminders.Changed;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+
+/// Subscribers that move from node to node with their positions, and a consumer on the leader that
+/// is stuck from time to time.
+final class FeedReaders {
+
+  /// What an event takes in the feed, at most.
+  private static final int MAX_EVENT_BYTES = 80;
+
+  private final SimulatedCluster cluster;
+  private final ServiceHistory history;
+  private final ServiceBug bug;
+  private final long feedBytes;
+  private final List<Subscriber> subscribers = List.of(new Subscriber(), new Subscriber());
+
+  /// The highest event that the consumer has processed; -1 before its first attempt.
+  private long consumed = -1;
+
+  private long stuckUntil;
+
+  FeedReaders(SimulatedCluster cluster, ServiceHistory history, ServiceBug bug, long feedBytes) {
+    this.cluster = cluster;
+    this.history = history;
+    this.bug = bug;
+    this.feedBytes = feedBytes;
+  }
+
+  void begin() {
+    subscribers.forEach(Subscriber::move);
+  }
+
+  /// Makes the consumer throw exceptions for this long.
+  void stick(long nanos) {
+    stuckUntil = cluster.scheduler().now() + nanos;
+  }
+
+  /// Adds the consumer to a node that has started.
+  void consumeOn(ServiceReplica<?, Changed> replica) {
+    if (bug == ServiceBug.CONSUMER_IS_NOT_REGISTERED) {
+      return;
+    }
+    long[] last = {0};
+    replica.consume(
+        "mail",
+        event -> {
+          history.check(replica.isLeader(), () -> "a follower consumed " + event);
+          history.check(event.number() > last[0], () -> "one node consumed " + event + " again");
+          if (consume(event)) {
+            last[0] = event.number();
+          } else if (bug != ServiceBug.CONSUMER_FAILURE_IS_IGNORED) {
+            throw new IllegalStateException("the mail server is down");
+          }
+        });
+  }
+
+  private boolean consume(Event<Changed> event) {
+    history.delivered(event);
+    if (consumed < 0) {
+      // The feed may have overflowed before the log knew the consumer.
+      consumed = event.number() > 1 && mayBeDropped(event.number() - 1) ? event.number() - 1 : 0;
+    }
+    history.check(
+        event.number() <= consumed + 1,
+        () -> "the consumer has missed the events between " + consumed + " and " + event.number());
+    if (cluster.scheduler().now() < stuckUntil) {
+      cluster.coverage().hit("consumer failed");
+      return false;
+    }
+    cluster.coverage().hitIf(event.number() <= consumed, "event consumed again");
+    consumed = Math.max(consumed, event.number());
+    return true;
+  }
+
+  private boolean mayBeDropped(long number) {
+    return (history.published() - number + 1) * MAX_EVENT_BYTES > feedBytes;
+  }
+
+  boolean consumerHasEverything() {
+    return consumed == history.published();
+  }
+
+  boolean subscribersHaveEverything() {
+    return subscribers.stream().allMatch(it -> it.position == history.published());
+  }
+
+  private final class Subscriber {
+    private long position;
+    private Subscription subscription;
+
+    void move() {
+      if (subscription != null) {
+        subscription.close();
+      }
+      SimulatedMachine machine = cluster.anyone(cluster.random());
+      NodeProcess process = machine.process();
+      if (process != null && process.running() instanceof ServiceWorkload.Running running) {
+        machine.run(process, () -> subscribe(running.replica()));
+      }
+      cluster.scheduler().in(1 + cluster.random().nextLong(400 * MILLI), this::move);
+    }
+
+    private void subscribe(ServiceReplica<?, Changed> replica) {
+      if (subscription != null) {
+        subscription.close(); // a paused process runs this late
+      }
+      long after = bug == ServiceBug.POSITION_IS_INCLUSIVE ? Math.max(0, position - 1) : position;
+      cluster.coverage().hitIf(replica.node().appliedIndex() == 0 && after > 0, "resumed at start");
+      subscription = replica.subscribe(after, this::receive);
+      var unused = subscription.ended().whenComplete((none, failure) -> ended(failure));
+    }
+
+    private void receive(Event<Changed> event) {
+      history.check(
+          event.number() == position + 1,
+          () -> "a subscriber got event " + event.number() + " after event " + position);
+      history.delivered(event);
+      position++;
+    }
+
+    private void ended(Throwable failure) {
+      switch (failure instanceof CompletionException ? failure.getCause() : failure) {
+        case null -> {}
+        case CompactedException compacted -> {
+          long dropped = compacted.oldestRevision() - 1;
+          history.check(
+              dropped > position && mayBeDropped(dropped),
+              () -> "a subscriber at " + position + " was wrongly told: " + compacted);
+          cluster.coverage().hit("subscriber fell behind the feed");
+          position = dropped;
+        }
+        case ClosedException unused -> {}
+        case EngineStoppedException unused -> {}
+        default -> history.check(false, () -> "a subscription failed: " + failure);
+      }
+    }
+  }
+}

@@ -1,0 +1,32 @@
+package dengine.testkit.simulation.workload;
+
+/// Bugs that a [ServiceWorkload] injects, to show that its checks can fail.
+public enum ServiceBug {
+  NONE,
+  /// A delay is shortened by a tenth.
+  TIMER_IS_EARLY,
+  /// A timer for a time of day is set an hour too early.
+  TIME_OF_DAY_IS_EARLY,
+  /// A timer stays pending after it has fired.
+  TIMER_FIRES_TWICE,
+  /// Some timers are never stored.
+  TIMER_IS_LOST,
+  /// The worker that watches the wall clock sleeps 200 ms too long.
+  WORKER_OVERSLEEPS,
+  /// Some events are not added to the feed.
+  EVENT_IS_LOST,
+  /// A subscription begins with the event at its position, not after it.
+  POSITION_IS_INCLUSIVE,
+  /// An event counts as processed although the consumer has thrown an exception.
+  CONSUMER_FAILURE_IS_IGNORED,
+  /// The log knows no consumer, so the feed does not wait for it.
+  CONSUMER_IS_NOT_REGISTERED,
+  /// Each copy of a remote command looks like that of a new caller.
+  RETRY_IS_A_NEW_COMMAND,
+  /// No remote command looks old enough to have been forgotten with an evicted caller.
+  NO_EVICTION_CHECK,
+  /// The new release changes the meaning of a command before the version has risen.
+  MEANING_FOLLOWS_THE_RELEASE,
+  /// The new release does not declare the version of its new command.
+  NEW_COMMAND_IS_NOT_HELD_BACK
+}
