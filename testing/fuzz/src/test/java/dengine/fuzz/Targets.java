@@ -6,9 +6,11 @@ import dengine.grpc.peer.HandshakeTarget;
 import dengine.grpc.peer.PacketTarget;
 import dengine.grpc.service.RequestTarget;
 import dengine.grpc.service.SessionTarget;
+import dengine.json.JsonTarget;
 import dengine.kv.CommandTarget;
 import dengine.kv.StateTarget;
 import dengine.kv.access.RulesTarget;
+import dengine.machine.service.ServiceTarget;
 import dengine.machine.session.ReplicaHeaderTarget;
 import dengine.server.config.ConfigTarget;
 import dengine.storage.IdentityTarget;
@@ -39,6 +41,8 @@ final class Targets {
           new RulesTarget(),
           new StateTarget(),
           new ReplicaHeaderTarget(),
+          new ServiceTarget(),
+          new JsonTarget(),
           new PacketTarget(),
           new HandshakeTarget(),
           new FrameTarget(),
