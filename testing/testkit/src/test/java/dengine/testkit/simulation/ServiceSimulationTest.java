@@ -47,10 +47,14 @@ final class ServiceSimulationTest {
             "timer for a time of day fired",
             "timer replaced or cancelled",
             "JUMP_CLOCK",
-            "resumed at start",
+            "resumed on a node that is behind",
             "snapshot received",
             "subscriber fell behind the feed",
             "event consumed again",
+            "remote command succeeded",
+            "late copy: RESULT",
+            "late copy: EXPIRED",
+            "first copy: EXPIRED",
             "new command applied",
             "digests compared");
   }
@@ -66,6 +70,8 @@ final class ServiceSimulationTest {
     "POSITION_IS_INCLUSIVE, a subscriber got event",
     "CONSUMER_FAILURE_IS_IGNORED, the consumer has missed",
     "CONSUMER_IS_NOT_REGISTERED, a stuck consumer stops no commands",
+    "RETRY_IS_A_NEW_COMMAND, was applied twice",
+    "NO_EVICTION_CHECK, was applied twice",
     "MEANING_FOLLOWS_THE_RELEASE, another node Call",
     "NEW_COMMAND_IS_NOT_HELD_BACK, stopped itself"
   })

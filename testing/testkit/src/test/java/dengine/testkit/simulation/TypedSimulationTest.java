@@ -104,7 +104,7 @@ final class TypedSimulationTest {
 
   @Test
   void timersOfTenMinutesFireAndRejectionsAreNoFailure() {
-    assertThat(seats(Seats::expire).run(1).events().get("timer fired")).isGreaterThan(10);
+    assertThat(seats(Seats::expire).from(3).run(1).events().get("timer fired")).isGreaterThan(20);
   }
 
   @Test

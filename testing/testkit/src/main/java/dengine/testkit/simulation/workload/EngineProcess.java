@@ -69,9 +69,21 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             ? ServiceOptions.DEFAULT
             : ServiceOptions.DEFAULT.withSessionBounds(
                 1 + random.nextInt(4), 1 + random.nextInt(2000));
-    var port =
+    var member =
+        new MemberServices.Member(
+            engine.admin(),
+            engine.lifecycle(),
+            engine::status,
+            engine.node()::replicas,
+            engine.client());
+    var members = new MemberServices(port(engine.node(), parts), member, bounds);
+    parts.process().offer(new ClientServices(members, engine.requests(), bounds).services());
+  }
+
+  static MemberServices.Port port(Node node, SystemUnderTest.Parts parts) {
+    return
         new MemberServices.Port(
-            engine.node().identity(),
+            node.identity(),
             "",
             address -> {
               throw new IllegalStateException("no node joins through " + address);
@@ -86,15 +98,6 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             new RequestMemory(),
             () -> false,
             unused -> {});
-    var member =
-        new MemberServices.Member(
-            engine.admin(),
-            engine.lifecycle(),
-            engine::status,
-            engine.node()::replicas,
-            engine.client());
-    var members = new MemberServices(port, member, bounds);
-    parts.process().offer(new ClientServices(members, engine.requests(), bounds).services());
   }
 
   static EngineConfig config(SimulatedCluster cluster, SystemUnderTest.Parts parts) {

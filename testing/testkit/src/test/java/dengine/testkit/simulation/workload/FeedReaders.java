@@ -6,6 +6,7 @@ import dengine.api.ClosedException;
 import dengine.api.CompactedException;
 import dengine.api.EngineStoppedException;
 import dengine.api.service.Event;
+import dengine.api.service.ServiceClient;
 import dengine.api.service.Subscription;
 import dengine.embedded.ServiceReplica;
 import dengine.testkit.simulation.machine.NodeProcess;
@@ -15,8 +16,8 @@ import dengine.testkit.simulation.workload.Reminders.Changed;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 
-/// Subscribers that move from node to node with their positions, and a consumer on the leader that
-/// is stuck from time to time.
+/// A subscriber that moves from node to node with its position, a remote subscriber, and a consumer
+/// on the leader that is stuck from time to time.
 final class FeedReaders {
 
   /// What an event takes in the feed, at most.
@@ -40,8 +41,9 @@ final class FeedReaders {
     this.feedBytes = feedBytes;
   }
 
-  void begin() {
-    subscribers.forEach(Subscriber::move);
+  void begin(ServiceClient<Changed> remote) {
+    subscribers.getFirst().move();
+    subscribers.getLast().stayOn(remote);
   }
 
   /// Makes the consumer throw exceptions for this long.
@@ -109,18 +111,27 @@ final class FeedReaders {
       SimulatedMachine machine = cluster.anyone(cluster.random());
       NodeProcess process = machine.process();
       if (process != null && process.running() instanceof ServiceWorkload.Running running) {
+        cluster.coverage().hitIf(running.position() < position, "resumed on a node that is behind");
         machine.run(process, () -> subscribe(running.replica()));
       }
       cluster.scheduler().in(1 + cluster.random().nextLong(400 * MILLI), this::move);
     }
 
-    private void subscribe(ServiceReplica<?, Changed> replica) {
+    /// The client resumes by itself, except after falling behind the feed.
+    void stayOn(ServiceClient<Changed> client) {
+      subscribe(client);
+      var unused =
+          subscription
+              .ended()
+              .whenComplete((none, failure) -> cluster.scheduler().in(1, () -> stayOn(client)));
+    }
+
+    private void subscribe(ServiceClient<Changed> source) {
       if (subscription != null) {
         subscription.close(); // a paused process runs this late
       }
       long after = bug == ServiceBug.POSITION_IS_INCLUSIVE ? Math.max(0, position - 1) : position;
-      cluster.coverage().hitIf(replica.node().appliedIndex() == 0 && after > 0, "resumed at start");
-      subscription = replica.subscribe(after, this::receive);
+      subscription = source.subscribe(after, this::receive);
       var unused = subscription.ended().whenComplete((none, failure) -> ended(failure));
     }
 

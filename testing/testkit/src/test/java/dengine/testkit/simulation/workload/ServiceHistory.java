@@ -178,8 +178,8 @@ final class ServiceHistory {
     return failure == null ? result : failure;
   }
 
-  boolean wasApplied(Request request) {
-    return commands.containsKey(request.id());
+  boolean wasApplied(long id) {
+    return commands.containsKey(id);
   }
 
   long successes() {

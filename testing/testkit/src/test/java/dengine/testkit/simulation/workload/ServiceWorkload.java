@@ -60,6 +60,8 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
   private final ServiceHistory history;
   private final FeedReaders readers;
   private final RollingUpgrade upgrade;
+  private final ClientHost clientHost;
+  private final RemoteCallers callers;
   private long ids;
   private boolean healed;
   private boolean over;
@@ -75,6 +77,8 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
     this.history = new ServiceHistory(cluster);
     this.readers = new FeedReaders(cluster, history, bug, capacities.feedBytes());
     this.upgrade = new RollingUpgrade(cluster);
+    this.clientHost = new ClientHost(cluster);
+    this.callers = new RemoteCallers(cluster, history, bug, clientHost);
   }
 
   @Override
@@ -104,14 +108,19 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
             .addedByOthers()
             .start();
     readers.consumeOn(replica);
+    callers.serveOn(replica, parts);
     return new Running(replica);
   }
 
   @Override
   public void begin() {
     upgrade.begin();
-    readers.begin();
+    callers.begin(capacities.callers());
+    readers.begin(callers.connect());
     repeat(30 * MILLI, this::submitAnywhere);
+    repeat(2000 * MILLI, callers::replaceOne);
+    // Only a lost response makes a caller retry a command that has been applied.
+    repeat(500 * MILLI, () -> reset(cluster.someLeader(random)));
     repeat(2000 * MILLI, () -> readers.stick(healed ? 0 : random.nextLong(600 * MILLI)));
   }
 
@@ -128,7 +137,8 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
 
   private void submitAnywhere() {
     SimulatedMachine machine = cluster.anyone(random);
-    var unused = submit(machine, request(machine));
+    Request request = request(machine);
+    var unused = random.nextBoolean() ? submit(machine, request) : callers.submit(request);
   }
 
   private Request request(SimulatedMachine machine) {
@@ -181,7 +191,18 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
   }
 
   @Override
+  public void cut(SimulatedMachine machine, long duration) {
+    clientHost.cut(machine, duration);
+  }
+
+  @Override
+  public void reset(SimulatedMachine machine) {
+    clientHost.reset(machine);
+  }
+
+  @Override
   public void heal() {
+    clientHost.heal();
     healed = true;
     readers.stick(0);
   }
@@ -214,10 +235,18 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
     fillFeed();
     await(readers::consumerHasEverything, () -> "the consumer never gets the last events");
     await(this::isServed, () -> "commands are still rejected after the consumer has caught up");
+    await(this::servesRemoteCallers, () -> "remote callers are not served");
     measureTimers();
     await(readers::subscribersHaveEverything, () -> "a subscriber never gets the last events");
     history.checkDelays();
     cluster.checker().verify();
+  }
+
+  /// Also waits until the deadlines of all earlier remote calls have passed.
+  private boolean servesRemoteCallers() {
+    var outcome = callers.submit(new Reminders.Add(++ids));
+    scheduler.runUntil(scheduler.now() + RemoteCallers.DEADLINE.toNanos());
+    return outcome.isDone() && !outcome.isCompletedExceptionally();
   }
 
   private boolean isUpgraded() {
@@ -273,7 +302,7 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
         () -> {
           request[0] = requests.get();
           var unused = submitToLeader(request[0]);
-          return history.wasApplied(request[0]);
+          return history.wasApplied(request[0].id());
         },
         () -> "a healthy cluster accepts no timer");
     await(() -> history.fired(request[0]) != null, () -> "never fired: " + request[0]);
