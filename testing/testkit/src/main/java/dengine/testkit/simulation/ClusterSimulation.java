@@ -229,7 +229,7 @@ public final class ClusterSimulation<M extends StateMachine> {
   }
 
   /// Simulates clusters of replicas of this machine. It is replayed in other JVMs only if the
-  /// supplier is serializable or in a static field; see [#of(Factory, Function)].
+  /// supplier is serializable or in a constant; see [#of(Factory, Function)].
   ///
   /// @param machines returns a new, empty machine each time
   /// @param commands generates a command, and takes all randomness from its argument
@@ -254,8 +254,8 @@ public final class ClusterSimulation<M extends StateMachine> {
   ///
   /// Depending on the seed, time passes up to a million times faster, so that long timers fire too.
   ///
-  /// @param service other JVMs can replay it if it comes from a static field, or a static method
-  ///     without parameters, in the class of its state or in the test
+  /// @param service other JVMs can replay it if it comes from a static final field, or a static
+  ///     method without parameters, in the class of its state or in the test
   /// @param commands generates a command, and takes all randomness from its argument
   /// @throws IllegalArgumentException if a type of the service is not supported
   /// @throws IllegalStateException if the engine is on the module path

@@ -64,7 +64,6 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
 
     @Override
     public long digest() {
-      cluster.coverage().hitIf(upgraded && machine.version() > firstVersion, "version raised");
       return release(upgraded).digest().applyAsLong(machine.machine());
     }
   }
@@ -218,6 +217,9 @@ final class CommandWorkload<M extends StateMachine> implements SystemUnderTest.W
     if (ofMachine.next().isPresent()) {
       machine = release(true).machines().get();
       appliedCommands.replay(machine, release(true).read(), true);
+      boolean rose =
+          appliedCommands.log().values().stream().anyMatch(it -> it.version() > firstVersion);
+      cluster.coverage().hitIf(rose, "version raised");
     }
     if (machine instanceof InspectedMachine inspected && inspected.timersFired() > 0) {
       cluster.coverage().addAll(Map.of("timer fired", inspected.timersFired()));

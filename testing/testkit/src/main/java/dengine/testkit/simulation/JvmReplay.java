@@ -128,7 +128,7 @@ final class JvmReplay {
     }
     String advice =
         release instanceof Service
-            ? "keep the service in a static field of its state class or of the test"
+            ? "keep the service in a static final field of its state class or of the test"
             : "pass the factory as a lambda or a constructor reference, not as a Supplier";
     return ReleaseReference.find(release).orElseThrow(() -> new IOException(advice));
   }

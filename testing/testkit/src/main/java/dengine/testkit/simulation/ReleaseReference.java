@@ -51,13 +51,15 @@ record ReleaseReference(Class<?> owner, String name, boolean isMethod) implement
     List<ReleaseReference> found = new ArrayList<>();
     try {
       for (Field field : owner.getDeclaredFields()) {
-        if (isStatic(field) && field.getType().isInstance(release)) {
+        if (isStatic(field)
+            && Modifier.isFinal(field.getModifiers())
+            && field.getType().isInstance(release)) {
           found.add(new ReleaseReference(owner, field.getName(), false));
         }
       }
       for (Method method : owner.getDeclaredMethods()) {
         if (isStatic(method)
-            && method.getReturnType() == Service.class
+            && method.getReturnType() == release.getClass()
             && method.getParameterCount() == 0) {
           found.add(new ReleaseReference(owner, method.getName(), true));
         }
@@ -75,7 +77,7 @@ record ReleaseReference(Class<?> owner, String name, boolean isMethod) implement
   private boolean refersTo(Object release) {
     try {
       return isSame(get(), release, MAX_CAPTURE_DEPTH);
-    } catch (ReflectiveOperationException inaccessible) {
+    } catch (ReflectiveOperationException | LinkageError inaccessible) {
       return false;
     }
   }

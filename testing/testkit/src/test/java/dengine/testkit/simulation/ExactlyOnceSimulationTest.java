@@ -52,7 +52,8 @@ final class ExactlyOnceSimulationTest {
 
   @Test
   void sameSeedGivesTheSameReport() {
-    var simulation = ClusterSimulation.of(Ledger::new, Ledger::command).reads(Ledger::total).withoutOtherJvms();
+    var simulation =
+        ClusterSimulation.of(Ledger::new, Ledger::command).reads(Ledger::total).withoutOtherJvms();
 
     ClusterSimulation.Report report = simulation.from(2).run(1);
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Other JVMs expose an iteration order that differs between processes, and fail no correct machine.
+/// Other JVMs expose an order that differs between processes, and fail no correct machine.
 final class JvmReplayTest {
 
   private static final Logger ENGINE = Logger.getLogger("dengine");

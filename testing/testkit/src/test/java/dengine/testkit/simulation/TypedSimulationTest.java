@@ -125,8 +125,7 @@ final class TypedSimulationTest {
   @Test
   @Tag("slow")
   void eventThatDiffersBetweenNodesIsShown() {
-    var simulation =
-        seats((seats, timer, context) -> context.publish(new Freed(seats.hashCode())));
+    var simulation = seats((seats, timer, context) -> context.publish(new Freed(seats.hashCode())));
 
     assertThatThrownBy(() -> simulation.like(SMALL_RUN).run(10))
         .hasMessageContainingAll("not deterministic", "publish[Freed(seat=");

@@ -81,23 +81,22 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
   }
 
   static MemberServices.Port port(Node node, SystemUnderTest.Parts parts) {
-    return
-        new MemberServices.Port(
-            node.identity(),
-            "",
-            address -> {
-              throw new IllegalStateException("no node joins through " + address);
-            },
-            new RequestCounter(),
-            List::of,
-            PeerSecurity.OFF,
-            new PasswordAuthenticator(System::nanoTime),
-            MAX_REQUEST_BYTES,
-            MAX_CALLS,
-            parts.process()::execute,
-            new RequestMemory(),
-            () -> false,
-            unused -> {});
+    return new MemberServices.Port(
+        node.identity(),
+        "",
+        address -> {
+          throw new IllegalStateException("no node joins through " + address);
+        },
+        new RequestCounter(),
+        List::of,
+        PeerSecurity.OFF,
+        new PasswordAuthenticator(System::nanoTime),
+        MAX_REQUEST_BYTES,
+        MAX_CALLS,
+        parts.process()::execute,
+        new RequestMemory(),
+        () -> false,
+        unused -> {});
   }
 
   static EngineConfig config(SimulatedCluster cluster, SystemUnderTest.Parts parts) {

@@ -2,9 +2,9 @@ package dengine.testkit.simulation.workload;
 
 import dengine.client.ReplicaClient;
 import dengine.embedded.ServiceReplica;
+import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.service.MemberServices;
 import dengine.grpc.service.RemoteService;
-import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.service.ServicePort;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
@@ -44,7 +44,8 @@ final class RemoteCallers {
         new MemberServices.Member(
             replica.admin(), replica.lifecycle(), replica::status, replica.node()::replicas, null);
     var members =
-        new MemberServices(EngineProcess.port(replica.node(), parts), member, ServiceOptions.DEFAULT);
+        new MemberServices(
+            EngineProcess.port(replica.node(), parts), member, ServiceOptions.DEFAULT);
     RemoteService service = tapped(replica.remoteService());
     parts.process().offer(new ServicePort(members, service, ServiceOptions.DEFAULT).services());
   }

@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/// The commands and timers that [Reminders] has run, as the first node ran them. It checks the other
-/// nodes, the timers, the events and what callers are told.
+/// The commands and timers that [Reminders] has run, as the first node ran them. It checks the
+/// other nodes, the timers, the events and what callers are told.
 final class ServiceHistory {
 
   /// A command or a timer.
@@ -162,8 +162,7 @@ final class ServiceHistory {
         successes++;
       }
       case CommandRejectedException rejection ->
-          check(
-              call != null && rejection.getMessage().equals("declined " + request.id()), wrong);
+          check(call != null && rejection.getMessage().equals("declined " + request.id()), wrong);
       case ResultUnavailableException unused -> check(call != null, wrong);
       case RejectedException unused -> {
         check(call == null, wrong);

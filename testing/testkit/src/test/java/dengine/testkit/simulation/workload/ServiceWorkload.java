@@ -24,9 +24,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/// Runs [Reminders] on real service replicas, with local and remote callers, subscribers, a consumer
-/// and a rolling upgrade. When the faults have ended, it measures how late timers fire, and fills
-/// the feed behind a stuck consumer.
+/// Runs [Reminders] on real service replicas, with local and remote callers, subscribers, a
+/// consumer and a rolling upgrade. When the faults have ended, it fills the feed behind a stuck
+/// consumer, and measures how late timers fire.
 public final class ServiceWorkload implements SystemUnderTest.Workload {
 
   /// The states are compared by the [ServiceHistory], and by the nodes' own digests.
