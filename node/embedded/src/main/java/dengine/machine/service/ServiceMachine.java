@@ -332,6 +332,11 @@ public final class ServiceMachine<S, E>
     callers.write(out);
   }
 
+  /// Writes only the application's part of a snapshot.
+  public void writeState(OutputStream out) throws IOException {
+    writeState(state, out);
+  }
+
   private void writeState(S saved, OutputStream out) throws IOException {
     if (types.state != null) {
       types.state.write(saved, out);

@@ -88,7 +88,7 @@ final class AppliedCommands {
   }
 
   private static boolean isSameResult(@Nullable Object one, @Nullable Object other) {
-    return one instanceof Step step && other instanceof Step peer
+    return (one instanceof Step step && other instanceof Step peer)
         ? step.matches(peer)
         : Objects.deepEquals(one, other);
   }

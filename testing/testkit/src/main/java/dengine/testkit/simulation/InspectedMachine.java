@@ -96,7 +96,8 @@ final class InspectedMachine implements StateMachine {
 
   /// Describes the last entry, and the state after it.
   Step.Details details(Entry entry, long digest) {
-    return new Step.Details(adapter.read(machine -> command(machine, entry)), digest, state());
+    return adapter.read(
+        machine -> new Step.Details(command(machine, entry), digest, state(machine)));
   }
 
   private static String command(SimpleStateMachine<Object, ?> machine, Entry entry) {
@@ -113,21 +114,18 @@ final class InspectedMachine implements StateMachine {
     }
   }
 
-  private String state() {
-    return read(
-        state -> {
-          ByteArrayOutputStream out = new ByteArrayOutputStream();
-          try {
-            if (service == null) {
-              ((SimpleStateMachine<?, ?>) state).save(out);
-            } else {
-              service.writeState(state, out);
-            }
-            return text(out.toByteArray());
-          } catch (IOException | RuntimeException failure) {
-            return "cannot be saved: " + failure;
-          }
-        });
+  private static String state(SimpleStateMachine<?, ?> machine) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try {
+      if (machine instanceof ServiceMachine<?, ?> ofService) {
+        ofService.writeState(out);
+      } else {
+        machine.save(out);
+      }
+      return text(out.toByteArray());
+    } catch (IOException | RuntimeException failure) {
+      return "cannot be saved: " + failure;
+    }
   }
 
   private static String text(byte[] bytes) {

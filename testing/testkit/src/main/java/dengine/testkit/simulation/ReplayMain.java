@@ -69,6 +69,8 @@ final class ReplayMain {
 
   private ReplayMain() {}
 
+  /// Reads the input file, and writes the first [Divergence], or null, to the output file.
+  ///
   /// @param arguments the directory, the direction, and the number of this process
   public static void main(String[] arguments) throws IOException, ReflectiveOperationException {
     if (!arguments[1].equals(ANY_DIRECTION) && !arguments[1].equals(direction(false))) {

@@ -1,14 +1,11 @@
 package dengine.testkit.simulation;
 
 import dengine.api.service.CommandRejectedException;
-import dengine.json.JsonState;
 import dengine.machine.Context;
 import dengine.machine.Service;
 import dengine.machine.service.ServiceActivity;
 import dengine.machine.service.ServiceMachine;
 import dengine.machine.service.ServiceTypes;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -19,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 /// One node's copy of a service, which records what its commands and timers do.
 final class TracedService<S, E> {
 
-  private final Service.Parts<S, E> parts;
   private final ServiceTypes<S, E> types;
   private final ServiceActivity activity;
   private final List<String> calls = new ArrayList<>();
   private @Nullable Exception bug;
 
+  @SuppressWarnings("NullAway") // it does not see that the result of an operation may be null
   TracedService(Service<S, E> service) {
-    this.parts = service.parts();
+    Service.Parts<S, E> parts = service.parts();
     parts.commands.replaceAll(
         (type, operation) ->
             (state, command, context) ->
@@ -67,17 +64,6 @@ final class TracedService<S, E> {
     calls.clear();
     bug = null;
     return step;
-  }
-
-  /// Writes the application's part of a machine's state.
-  void writeState(Object state, OutputStream out) throws IOException {
-    @SuppressWarnings("unchecked") // it belongs to one of the machines above
-    S typed = (S) state;
-    if (parts.stateCodec == null) {
-      new JsonState<>(parts.factory).write(typed, out);
-    } else {
-      out.write(parts.stateCodec.encode(typed));
-    }
   }
 
   private @Nullable Object trace(

@@ -7,19 +7,21 @@ import dengine.testkit.simulation.scenario.RunPlan;
 import dengine.testkit.simulation.workload.ServiceBug;
 import dengine.testkit.simulation.workload.ServiceWorkload;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The timers, events, consumers, remote callers and upgrades of a service, under all faults.
 final class ServiceSimulationTest {
 
-  private static final int SEEDS = Integer.getInteger("service.seeds", 60);
+  private static final int SEEDS = Integer.getInteger("service.seeds", 30);
   private static final int SEEDS_TO_FIND_A_BUG = 300;
   private static final Logger ENGINE = Logger.getLogger("dengine");
 
@@ -34,12 +36,20 @@ final class ServiceSimulationTest {
   }
 
   @Test
-  void aSeedGivesTheSameCorrectRunTwice() {
-    assertThat(eventsOf(2, true)).containsKeys("timer for a delay fired", "feed full", "upgraded");
+  void twoSeedsPass() {
+    assertThat(eventsOf(2, false))
+        .containsKeys("timer for a delay fired", "feed full", "remote command succeeded");
   }
 
   @Test
   @Tag("slow")
+  void aSeedGivesTheSameRunTwice() {
+    assertThat(eventsOf(3, true)).containsKey("upgraded");
+  }
+
+  @Test
+  @Tag("slow")
+  @Timeout(value = 1, unit = TimeUnit.HOURS) // .ci/search runs many more seeds
   void serviceKeepsItsGuaranteesUnderEveryFault() {
     assertThat(eventsOf(SEEDS, false))
         .containsKeys(

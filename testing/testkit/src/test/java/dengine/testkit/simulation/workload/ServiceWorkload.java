@@ -284,7 +284,7 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
 
   /// The cluster is healthy and idle, so no other entry can make a timer fire.
   private void measureTimers() {
-    long delay = 150 + random.nextInt(200);
+    long delay = 150L + random.nextInt(200);
     ServiceHistory.Fired afterDelay = fire(() -> new Reminders.RemindIn(++ids, "probe", delay));
     checkLateness(afterDelay, (afterDelay.firedAt() - afterDelay.setAt()) / MILLI - delay);
 
