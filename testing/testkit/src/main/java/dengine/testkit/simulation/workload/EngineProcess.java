@@ -69,23 +69,6 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             ? ServiceOptions.DEFAULT
             : ServiceOptions.DEFAULT.withSessionBounds(
                 1 + random.nextInt(4), 1 + random.nextInt(2000));
-    var port =
-        new MemberServices.Port(
-            engine.node().identity(),
-            "",
-            address -> {
-              throw new IllegalStateException("no node joins through " + address);
-            },
-            new RequestCounter(),
-            List::of,
-            PeerSecurity.OFF,
-            new PasswordAuthenticator(System::nanoTime),
-            MAX_REQUEST_BYTES,
-            MAX_CALLS,
-            parts.process()::execute,
-            new RequestMemory(),
-            () -> false,
-            unused -> {});
     var member =
         new MemberServices.Member(
             engine.admin(),
@@ -93,11 +76,30 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             engine::status,
             engine.node()::replicas,
             engine.client());
-    var members = new MemberServices(port, member, bounds);
+    var members = new MemberServices(port(engine.node(), parts), member, bounds);
     parts.process().offer(new ClientServices(members, engine.requests(), bounds).services());
   }
 
-  private static EngineConfig config(SimulatedCluster cluster, SystemUnderTest.Parts parts) {
+  static MemberServices.Port port(Node node, SystemUnderTest.Parts parts) {
+    return new MemberServices.Port(
+        node.identity(),
+        "",
+        address -> {
+          throw new IllegalStateException("no node joins through " + address);
+        },
+        new RequestCounter(),
+        List::of,
+        PeerSecurity.OFF,
+        new PasswordAuthenticator(System::nanoTime),
+        MAX_REQUEST_BYTES,
+        MAX_CALLS,
+        parts.process()::execute,
+        new RequestMemory(),
+        () -> false,
+        unused -> {});
+  }
+
+  static EngineConfig config(SimulatedCluster cluster, SystemUnderTest.Parts parts) {
     int id = parts.id();
     Membership initial = parts.machine().initial();
     if (initial.equals(Membership.NONE)) {
