@@ -12,13 +12,20 @@ import dengine.embedded.TallyCluster.Changed;
 import dengine.embedded.TallyCluster.Total;
 import dengine.fixtures.TestPorts;
 import dengine.server.config.ServerConfig;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -43,11 +50,18 @@ final class ShortLivedCallersTest {
             .set("cluster.serve_clients", "true")
             .build();
     ClientLoop loop = new NettyLoop(PATIENCE, null, "");
+    CompletableFuture<ManagedChannel> shared = new CompletableFuture<>();
+    loop.dial(address, 0, shared::complete, why -> shared.cancel(false));
+    AtomicInteger started = new AtomicInteger();
     try (var node = ServiceReplica.start(config, TallyCluster.SERVICE);
         ExecutorService threads = Executors.newFixedThreadPool(16)) {
       node.waitReady(PATIENCE);
       long firstIndex = node.node().appliedIndex();
-      Callable<Long> caller = () -> connectAndAddOne(new SharedLoop(loop));
+      Callable<Long> caller =
+          () -> {
+            boolean dials = started.incrementAndGet() % 50 == 0;
+            return connectAndAddOne(new SharedLoop(loop, shared.join(), dials));
+          };
 
       List<Future<Long>> totals =
           threads.invokeAll(Stream.generate(() -> caller).limit(CALLERS).toList());
@@ -61,6 +75,7 @@ final class ShortLivedCallersTest {
       await().until(() -> node.service().worker().subscribers() == 0);
       await().until(() -> port.requestMemory().held() == 0);
     } finally {
+      shared.join().shutdownNow();
       loop.close();
     }
   }
@@ -73,8 +88,10 @@ final class ShortLivedCallersTest {
     }
   }
 
-  /// Saves the cost of a thread for each client. Each still has its own connection.
-  private record SharedLoop(ClientLoop loop) implements ClientLoop {
+  /// Saves the cost of a thread for each client, and of a connection unless it dials. Each client
+  /// still has its own session.
+  private record SharedLoop(ClientLoop loop, ManagedChannel shared, boolean dials)
+      implements ClientLoop {
     @Override
     public boolean runsHere() {
       return loop.runsHere();
@@ -108,10 +125,64 @@ final class ShortLivedCallersTest {
     @Override
     public void dial(
         String address, int attempt, Consumer<ManagedChannel> dialled, Consumer<String> failed) {
-      loop.dial(address, attempt, dialled, failed);
+      if (dials) {
+        loop.dial(address, attempt, dialled, failed);
+      } else {
+        dialled.accept(new BorrowedChannel(shared));
+      }
     }
 
     @Override
     public void close() {}
+  }
+
+  /// Ends only its own calls when it is shut down.
+  private static final class BorrowedChannel extends ManagedChannel {
+    private final ManagedChannel shared;
+    private final List<ClientCall<?, ?>> calls = new ArrayList<>();
+    private volatile boolean closed;
+
+    BorrowedChannel(ManagedChannel shared) {
+      this.shared = shared;
+    }
+
+    @Override
+    public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+      ClientCall<Q, R> call = shared.newCall(method, options);
+      calls.add(call);
+      return call;
+    }
+
+    @Override
+    public String authority() {
+      return shared.authority();
+    }
+
+    @Override
+    public ManagedChannel shutdown() {
+      return shutdownNow();
+    }
+
+    @Override
+    public ManagedChannel shutdownNow() {
+      closed = true;
+      calls.forEach(call -> call.cancel("the client is closed", null));
+      return this;
+    }
+
+    @Override
+    public boolean isShutdown() {
+      return closed;
+    }
+
+    @Override
+    public boolean isTerminated() {
+      return closed;
+    }
+
+    @Override
+    public boolean awaitTermination(long timeout, TimeUnit unit) {
+      return closed;
+    }
   }
 }
