@@ -7,15 +7,12 @@ import dengine.api.Leader;
 import dengine.api.Member;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.ReadPolicy;
-import dengine.api.service.Command;
 import dengine.engine.Node;
 import dengine.engine.spi.Execution;
 import dengine.grpc.service.RemoteService;
-import dengine.json.Json;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceMachine;
 import dengine.machine.session.CallerTable;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +20,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -48,7 +44,6 @@ final class RemoteCallers implements RemoteService {
   private final ClusterView cluster;
   private final Execution execution;
   private final EventFetches fetches;
-  private final Map<Class<?>, Json<@Nullable Object>> resultFormats = new ConcurrentHashMap<>();
 
   /// Sorted, so that a simulation ends them in the same order in each run.
   private final Map<Long, Retryable> pending = new ConcurrentSkipListMap<>();
@@ -208,22 +203,8 @@ final class RemoteCallers implements RemoteService {
   }
 
   /// The machine encodes a result only if it has to keep it for a ticket.
-  @SuppressWarnings("NullAway") // the format accepts null
   private Response respond(Object command, Outcome outcome) {
-    if (!(outcome instanceof Outcome.Value value)) {
-      return response(outcome, false);
-    }
-    Json<@Nullable Object> format =
-        resultFormats.computeIfAbsent(
-            command.getClass(), type -> Json.value(Json.typeArgument(type, Command.class)));
-    try {
-      return response(new Outcome.Encoded(format.encode(value.value())), false);
-    } catch (IOException unsendable) {
-      String message =
-          "%s has run, but the result cannot be encoded: %s"
-              .formatted(command.getClass().getSimpleName(), unsendable.getMessage());
-      return response(new Outcome.Failed(message, unsendable), false);
-    }
+    return response(service.types().forRemoteCaller(command, false, outcome), false);
   }
 
   private Response response(Outcome outcome, boolean isRead) {

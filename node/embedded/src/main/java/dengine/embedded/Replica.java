@@ -1,6 +1,5 @@
 package dengine.embedded;
 
-import dengine.api.ResultUnavailableException;
 import dengine.api.Admin;
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
@@ -10,6 +9,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
+import dengine.api.ResultUnavailableException;
 import dengine.engine.Completion;
 import dengine.engine.NodeException;
 import dengine.engine.spi.Clock;
@@ -247,7 +247,9 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     if (failure != null) {
       DEngineException exception = errors.toException(failure);
       Optional<Throwable> stopped = node().condition().cause();
-      throw exception instanceof OutcomeUnknownException && !(exception instanceof ResultUnavailableException) && stopped.isPresent()
+      throw exception instanceof OutcomeUnknownException
+              && !(exception instanceof ResultUnavailableException)
+              && stopped.isPresent()
           ? new OutcomeUnknownException(
               "the node stopped while the command was pending: " + stopped.get().getMessage(),
               stopped.get())

@@ -3,9 +3,9 @@ package dengine.embedded;
 import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
 import dengine.machine.service.Outcome;
-import dengine.machine.service.ServiceActivity;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceTypes;
 import dengine.machine.service.ServiceWorker;
 import dengine.machine.session.CallerTable;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 record RunningService<S, E>(
     Replica<ServiceMachine<S, E>, ServiceEntry, Outcome> replica,
     ServiceTypes<S, E> types,
-    ServiceActivity activity,
+    ServiceMonitor activity,
     ServiceWorker worker) {
 
   /// Checks a command, and makes its log entry.

@@ -3,9 +3,9 @@ package dengine.embedded;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.machine.service.Outcome;
-import dengine.machine.service.ServiceActivity;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceTypes;
 import dengine.machine.service.ServiceWorker;
 import dengine.machine.typed.TypedAdapter;
@@ -14,7 +14,7 @@ import dengine.machine.typed.TypedAdapter;
 final class ServiceContents<S, E> implements NodeSetup.Contents<ServiceReplica<S, E>> {
   private final NodeSetup setup;
   private final ServiceTypes<S, E> types;
-  private final ServiceActivity activity;
+  private final ServiceMonitor activity;
   private final TypedAdapter<ServiceMachine<S, E>, ServiceEntry> machine;
   private final ReplicaContents<ServiceMachine<S, E>, ServiceEntry, Outcome> replica;
 
@@ -22,7 +22,7 @@ final class ServiceContents<S, E> implements NodeSetup.Contents<ServiceReplica<S
     this.setup = setup;
     setup.runsService = true;
     this.types = types;
-    ServiceActivity shared = new ServiceActivity(types);
+    ServiceMonitor shared = new ServiceMonitor(types);
     this.activity = shared;
     this.machine = new TypedAdapter<>(() -> new ServiceMachine<>(types, shared, capacities));
     this.replica = new ReplicaContents<>(setup, new MachineAccess.Simple<>(machine));

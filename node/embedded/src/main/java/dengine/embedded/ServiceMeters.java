@@ -1,6 +1,6 @@
 package dengine.embedded;
 
-import dengine.machine.service.ServiceActivity;
+import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceSummary;
 
 /// The meters of a service's timers, events and remote callers.
@@ -8,8 +8,8 @@ final class ServiceMeters {
   private ServiceMeters() {}
 
   static void bind(Meters<RunningService<?, ?>> service) {
-    Meters<ServiceActivity> activity = service.of(RunningService::activity);
-    Meters<ServiceSummary> state = activity.of(ServiceActivity::summary);
+    Meters<ServiceMonitor> activity = service.of(RunningService::activity);
+    Meters<ServiceSummary> state = activity.of(ServiceMonitor::summary);
     state.gauge("dengine.service.timers", "pending timers", ServiceSummary::timers);
     state.gauge(
         "dengine.service.timers.size",
@@ -19,7 +19,7 @@ final class ServiceMeters {
     activity.counter(
         "dengine.service.timers.fired",
         "timers that have fired on this node, including in a replay of the log",
-        ServiceActivity::timersFired);
+        ServiceMonitor::timersFired);
     state.gauge(
         "dengine.service.feed.last", "the number of the newest event", ServiceSummary::lastEvent);
     state.gauge(
@@ -35,7 +35,7 @@ final class ServiceMeters {
     activity.counter(
         "dengine.service.consumer.failures",
         "exceptions that consumers threw on this node",
-        ServiceActivity::consumerFailures);
+        ServiceMonitor::consumerFailures);
     service.gauge(
         "dengine.service.subscribers",
         "open subscriptions on this node, local and remote",
@@ -47,6 +47,6 @@ final class ServiceMeters {
     activity.counter(
         "dengine.service.failures",
         "commands and timers for which the service threw an unexpected exception on this node",
-        ServiceActivity::failures);
+        ServiceMonitor::failures);
   }
 }

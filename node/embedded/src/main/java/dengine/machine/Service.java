@@ -71,6 +71,7 @@ public final class Service<S, E> {
         new LinkedHashMap<>();
     public final Map<Class<?>, Integer> since = new LinkedHashMap<>();
     public final List<ToIntFunction<Object>> requirements = new ArrayList<>();
+    public final List<Class<?>> extended = new ArrayList<>();
     public int version = 1;
     public long maxTimerBytes = 64L << 20;
     public @Nullable Codec<S> stateCodec;
@@ -90,6 +91,7 @@ public final class Service<S, E> {
       copy.queries.putAll(queries);
       copy.since.putAll(since);
       copy.requirements.addAll(requirements);
+      copy.extended.addAll(extended);
       copy.version = version;
       copy.maxTimerBytes = maxTimerBytes;
       copy.stateCodec = stateCodec;
@@ -192,10 +194,11 @@ public final class Service<S, E> {
       throw new IllegalStateException("declare the new version first, with Service.version");
     }
     return with(
-        next ->
-            next.requirements.add(
-                value ->
-                    type.isInstance(value) && usesNewPart.test(type.cast(value)) ? version : 1));
+        next -> {
+          next.extended.add(type);
+          next.requirements.add(
+              value -> type.isInstance(value) && usesNewPart.test(type.cast(value)) ? version : 1);
+        });
   }
 
   /// Saves the state with this codec instead of as JSON. Nodes then compare their states only if

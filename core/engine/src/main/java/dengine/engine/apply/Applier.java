@@ -416,7 +416,7 @@ public final class Applier {
   private static void abandon(List<PendingCall.Write> calls) {
     for (PendingCall.Write call : calls) {
       call.fail(
-          new NodeException.ResultUnavailable(
+          new NodeException.OutcomeUnknown(
               "the command was committed, but its result is unknown because this node's state had"
                   + " to be replaced"));
     }

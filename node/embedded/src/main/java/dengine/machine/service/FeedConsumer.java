@@ -12,7 +12,7 @@ final class FeedConsumer implements EventCursor.Receiver {
 
   private final String name;
   private final Node node;
-  private final ServiceActivity activity;
+  private final ServiceMonitor activity;
   private final EventCursor.Receiver action;
   private final BackgroundCommand recorder;
   private final Runnable wake;
@@ -28,7 +28,7 @@ final class FeedConsumer implements EventCursor.Receiver {
   FeedConsumer(
       String name,
       Node node,
-      ServiceActivity activity,
+      ServiceMonitor activity,
       EventCursor.Receiver action,
       BackgroundCommand recorder,
       Runnable wake) {

@@ -45,10 +45,8 @@ public final class ServiceMachine<S, E>
   /// The same for a rejection and a bug, so that a release may turn one into the other.
   private static final long THREW = -1;
 
-  private static final int MAX_MESSAGE_LENGTH = 4096;
-
   private final ServiceTypes<S, E> types;
-  private final ServiceActivity activity;
+  private final ServiceMonitor activity;
   private final int timersPerEntry;
   private final Timers timers = new Timers();
   private final TimeOfDay timeOfDay = new TimeOfDay();
@@ -69,7 +67,7 @@ public final class ServiceMachine<S, E>
 
   private volatile long nextDeadline = Long.MAX_VALUE;
 
-  public ServiceMachine(ServiceTypes<S, E> types, ServiceActivity activity, Capacities capacities) {
+  public ServiceMachine(ServiceTypes<S, E> types, ServiceMonitor activity, Capacities capacities) {
     this.types = types;
     this.activity = activity;
     this.timersPerEntry = capacities.timersPerEntry();
@@ -173,7 +171,7 @@ public final class ServiceMachine<S, E>
       case DUPLICATE ->
           callers.result(ticket).map(StoredOutcome::decode).orElseGet(Outcome.Forgotten::new);
       case FIRST -> {
-        Outcome outcome = encoded(command, false, execute(command));
+        Outcome outcome = types.forRemoteCaller(command, false, execute(command));
         callers.keep(ticket, StoredOutcome.encode(outcome));
         yield outcome;
       }
@@ -244,7 +242,7 @@ public final class ServiceMachine<S, E>
     var function = Objects.requireNonNull(types.parts.queries.get(query.getClass()));
     try {
       Outcome outcome = new Outcome.Value(function.apply(state, query));
-      return remote ? encoded(query, true, outcome) : outcome;
+      return remote ? types.forRemoteCaller(query, true, outcome) : outcome;
     } catch (CommandRejectedException rejection) {
       return rejected(rejection);
     } catch (Throwable bug) {
@@ -253,27 +251,8 @@ public final class ServiceMachine<S, E>
     }
   }
 
-  private Outcome encoded(Object request, boolean isQuery, Outcome outcome) {
-    try {
-      return outcome instanceof Outcome.Value value
-          ? new Outcome.Encoded(types.encodeResult(request, isQuery, value.value()))
-          : outcome;
-    } catch (IllegalArgumentException unsendable) {
-      activity.log.report("result-not-sent", () -> describe(request), unsendable);
-      String message =
-          request.getClass().getSimpleName() + " has run, but " + unsendable.getMessage();
-      return new Outcome.Failed(shortened(message), unsendable);
-    }
-  }
-
   private static Outcome rejected(CommandRejectedException rejection) {
-    return new Outcome.Rejected(shortened(String.valueOf(rejection.getMessage())));
-  }
-
-  private static String shortened(String message) {
-    return message.length() <= MAX_MESSAGE_LENGTH
-        ? message
-        : message.substring(0, MAX_MESSAGE_LENGTH) + "...";
+    return new Outcome.Rejected(ServiceTypes.shortened(String.valueOf(rejection.getMessage())));
   }
 
   private Outcome failed(String event, Object request, Throwable bug) {

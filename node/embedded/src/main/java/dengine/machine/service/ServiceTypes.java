@@ -8,8 +8,11 @@ import dengine.json.JsonState;
 import dengine.machine.Codec;
 import dengine.machine.Service;
 import dengine.machine.session.MachineName;
+import dengine.machine.typed.FailureLog;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -23,7 +26,10 @@ public final class ServiceTypes<S, E> {
   /// The limit of an event, a timer, or a result for a remote caller.
   static final int MAX_JSON_BYTES = 1 << 20;
 
+  private static final int MAX_MESSAGE_LENGTH = 4096;
+
   final Service.Parts<S, E> parts;
+  final FailureLog log;
   final Json<Object> commands;
   final Json<Object> timers;
   private final Json<Object> queries;
@@ -43,7 +49,7 @@ public final class ServiceTypes<S, E> {
   @SuppressWarnings("ReferenceEquality") // two empty states may be equal
   public ServiceTypes(Service.Parts<S, E> parts) {
     this.parts = parts;
-    MachineName.requireValid(parts.name);
+    this.log = new FailureLog(MachineName.requireValid(parts.name));
     if (parts.factory.get() == parts.factory.get()) {
       throw new IllegalArgumentException(
           "the factory of the service \"" + parts.name + "\" must create a new state each time");
@@ -59,12 +65,15 @@ public final class ServiceTypes<S, E> {
     for (Class<?> type : parts.queries.keySet()) {
       queryResults.put(type, Json.value(Json.typeArgument(type, Query.class)));
     }
-    for (Class<?> type : parts.since.keySet()) {
+    List<Class<?>> versioned = new ArrayList<>(parts.since.keySet());
+    versioned.addAll(parts.extended);
+    for (Class<?> type : versioned) {
       if (!parts.commands.containsKey(type)
           && !parts.timers.containsKey(type)
           && !(type.isRecord() && parts.events.isAssignableFrom(type))) {
         throw new IllegalArgumentException(
-            "a version introduces %s, which is not a command, timer or event of the service"
+            ("a version names %s, which is not a command, timer or event of the service; for a"
+                    + " record inside of those, name each one that contains it")
                 .formatted(type.getName()));
       }
     }
@@ -143,10 +152,27 @@ public final class ServiceTypes<S, E> {
     }
   }
 
-  /// Encodes the result of a command or a query for a remote caller.
-  byte[] encodeResult(Object request, boolean isQuery, @Nullable Object result) {
+  /// Encodes the result of a command or a query. Other outcomes stay as they are.
+  public Outcome forRemoteCaller(Object request, boolean isQuery, Outcome outcome) {
+    if (!(outcome instanceof Outcome.Value result)) {
+      return outcome;
+    }
     var format = (isQuery ? queryResults : commandResults).get(request.getClass());
-    return encode(Objects.requireNonNull(format), result, "result");
+    try {
+      return new Outcome.Encoded(encode(Objects.requireNonNull(format), result.value(), "result"));
+    } catch (IllegalArgumentException unsendable) {
+      String name = request.getClass().getSimpleName();
+      log.report("result-not-sent", () -> "request=" + name, unsendable);
+      return new Outcome.Failed(
+          shortened(name + " has run, but " + unsendable.getMessage()), unsendable);
+    }
+  }
+
+  /// Bounds a message that is stored for a caller.
+  static String shortened(String message) {
+    return message.length() <= MAX_MESSAGE_LENGTH
+        ? message
+        : message.substring(0, MAX_MESSAGE_LENGTH) + "...";
   }
 
   /// @throws IllegalArgumentException if the value cannot be encoded, or is too large

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
@@ -29,16 +30,21 @@ public final class ServiceWorker {
   /// The wall clock may jump while the worker sleeps.
   private static final long MAX_SLEEP_MILLIS = 1000;
 
+  /// After this many new subscriptions, closed ones are forgotten even if there are no events. A
+  /// remote subscriber makes a new one for each page.
+  private static final int CLEANUP_INTERVAL = 256;
+
   private record Running(FeedConsumer consumer, EventCursor cursor) {}
 
   private final Node node;
   private final TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine;
-  private final ServiceActivity activity;
+  private final ServiceMonitor activity;
   private final Function<ServiceEntry, CompletableFuture<?>> submit;
   private final Execution.Worker worker;
   private final BackgroundCommand stamps;
   private final Queue<EventCursor> subscribers = new ConcurrentLinkedQueue<>();
   private final Map<String, Running> consumers = new ConcurrentSkipListMap<>();
+  private final AtomicInteger subscriptions = new AtomicInteger();
   private volatile boolean closed;
 
   /// The last term in which this node has corrected the time of day. Owned by the worker.
@@ -49,7 +55,7 @@ public final class ServiceWorker {
       Node node,
       Execution execution,
       TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine,
-      ServiceActivity activity,
+      ServiceMonitor activity,
       Function<ServiceEntry, CompletableFuture<?>> submit) {
     this.node = node;
     this.machine = machine;
@@ -81,7 +87,9 @@ public final class ServiceWorker {
       cursor.end(new ClosedException("the replica"));
     }
     cursor.wake();
-    worker.wake(); // to forget closed subscriptions, even if there are no events
+    if (subscriptions.incrementAndGet() % CLEANUP_INTERVAL == 0) {
+      worker.wake();
+    }
     return cursor;
   }
 

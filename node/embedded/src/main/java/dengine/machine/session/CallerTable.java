@@ -35,8 +35,8 @@ public final class CallerTable {
           || number == Long.MAX_VALUE
           || since < 0) {
         throw new IllegalArgumentException(
-            ("number = %d, oldest pending = %d, since = %d; permitted: 1 <= oldest pending <= number"
-                    + " < oldest pending + %d, and since >= 0")
+            ("number = %d, oldest pending = %d, since = %d; permitted: 1 <= oldest pending <="
+                    + " number < oldest pending + %d, and since >= 0")
                 .formatted(number, oldestPending, since, MAX_PENDING));
       }
     }

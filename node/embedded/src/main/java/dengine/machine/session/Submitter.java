@@ -228,10 +228,6 @@ public final class Submitter {
     if ((unknown || timedOut) && call.deadline - now > 0) {
       return null;
     }
-    if (failure instanceof NodeException.ResultUnavailable) {
-      // The entry is committed, but the sessions may have skipped it.
-      return new NodeException.OutcomeUnknown(String.valueOf(failure.getMessage()));
-    }
     if (unknown || !call.mayBeWritten) {
       return failure;
     }

@@ -339,8 +339,9 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   @Override
   public boolean usesClusterTime() {
     try {
-      return prototype instanceof TimedMachine || prototype.getClass().getMethod("advance", long.class, long.class).getDeclaringClass()
-          != SimpleStateMachine.class;
+      return prototype instanceof TimedMachine
+          || prototype.getClass().getMethod("advance", long.class, long.class).getDeclaringClass()
+              != SimpleStateMachine.class;
     } catch (NoSuchMethodException impossible) {
       throw new IllegalStateException(impossible);
     }

@@ -31,14 +31,14 @@ final class ServiceMachineTest {
   /// Applies entries as a node does.
   private static final class Run {
     final ServiceTypes<Alarms, Alarms.Said> types;
-    final ServiceActivity activity;
+    final ServiceMonitor activity;
     ServiceMachine<Alarms, Alarms.Said> machine;
     long index;
     long time;
 
     Run(Service<Alarms, Alarms.Said> service) {
       types = new ServiceTypes<>(service);
-      activity = new ServiceActivity(types);
+      activity = new ServiceMonitor(types);
       machine = new ServiceMachine<>(types, activity, SMALL);
     }
 
@@ -366,6 +366,9 @@ final class ServiceMachineTest {
     assertThatThrownBy(
             () -> new ServiceTypes<>(Alarms.SERVICE.command(Opaque.class, (s, c, x) -> null)))
         .hasMessageContaining("java.lang.Thread");
+    assertThatThrownBy(
+            () -> new ServiceTypes<>(Alarms.SERVICE.version(2).extended(Opaque.class, it -> true)))
+        .hasMessageContaining("name each one that contains it");
     assertThatThrownBy(() -> Alarms.SERVICE.timer(Alarms.Ring.class, (s, c, x) -> {}))
         .hasMessageContaining("already added");
   }

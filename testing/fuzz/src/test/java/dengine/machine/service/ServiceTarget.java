@@ -57,7 +57,7 @@ public final class ServiceTarget implements Target {
           Service.of("seats", Seats::new, Hold.class)
               .command(Hold.class, Seats::hold)
               .timer(Expire.class, (seats, timer, unused) -> seats.held.remove(timer.seat)));
-  private final ServiceActivity activity = new ServiceActivity(types);
+  private final ServiceMonitor activity = new ServiceMonitor(types);
   private final Codec<ServiceEntry> codec = newMachine().codec();
 
   @Override

@@ -3,8 +3,8 @@ package dengine.testkit.simulation;
 import dengine.api.service.CommandRejectedException;
 import dengine.machine.Context;
 import dengine.machine.Service;
-import dengine.machine.service.ServiceActivity;
 import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceTypes;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class TracedService<S, E> {
 
   private final ServiceTypes<S, E> types;
-  private final ServiceActivity activity;
+  private final ServiceMonitor activity;
   private final List<String> calls = new ArrayList<>();
   private @Nullable Exception bug;
 
@@ -41,7 +41,7 @@ final class TracedService<S, E> {
                       });
             });
     this.types = new ServiceTypes<>(parts);
-    this.activity = new ServiceActivity(types);
+    this.activity = new ServiceMonitor(types);
   }
 
   ServiceMachine<S, E> newMachine() {

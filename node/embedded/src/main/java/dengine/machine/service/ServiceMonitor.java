@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.LongAdder;
 /// What one node's service is doing. It outlives the [ServiceMachine], which each snapshot
 // replaces.
 /// Thread-safe.
-public final class ServiceActivity {
+public final class ServiceMonitor {
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   final FailureLog log;
@@ -32,8 +32,8 @@ public final class ServiceActivity {
   private volatile ServiceSummary summary = ServiceSummary.EMPTY;
   private volatile Runnable listener = () -> {};
 
-  public ServiceActivity(ServiceTypes<?, ?> types) {
-    this.log = new FailureLog(types.name());
+  public ServiceMonitor(ServiceTypes<?, ?> types) {
+    this.log = types.log;
     this.maxTimerBytes = types.parts.maxTimerBytes;
   }
 
