@@ -46,8 +46,7 @@ record NodePort(GrpcTransport grpc, String listenAddress) {
   /// Tells the transport where this node and the other members are.
   ///
   /// @param fromSettings false for a plain [EngineConfig], whose addresses are taken literally.
-  // With
-  ///     settings, they are also tried if the log has others
+  ///     With settings, they are also tried if the log has others
   /// @return the configuration with the address that this node advertises
   EngineConfig introduceMembers(
       EngineConfig config, boolean fromSettings, Optional<MemberPattern> pattern) {

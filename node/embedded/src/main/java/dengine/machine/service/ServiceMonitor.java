@@ -10,8 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /// What one node's service is doing. It outlives the [ServiceMachine], which each snapshot
-// replaces.
-/// Thread-safe.
+/// replaces. Thread-safe.
 public final class ServiceMonitor {
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
