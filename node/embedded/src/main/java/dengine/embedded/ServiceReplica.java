@@ -51,6 +51,14 @@ import org.jspecify.annotations.Nullable;
 /// @param <S> the state
 /// @param <E> the events
 public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceClient<E> {
+
+  /// What a [consumer][#consume] does for an event.
+  @FunctionalInterface
+  public interface SideEffect<E> {
+    /// @throws Exception to get the same event again after a pause
+    void run(Event<E> event) throws Exception;
+  }
+
   private final RunningService<S, E> service;
   private final Replica<ServiceMachine<S, E>, ServiceEntry, Outcome> replica;
   private final RemoteService remote;
@@ -164,7 +172,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
   @Override
   public Subscription subscribe(long after, Consumer<Event<E>> listener) {
-    return service.worker().subscribe(after, receiver(listener));
+    return service.worker().subscribe(after, receiver(listener::accept));
   }
 
   /// Runs a side effect for each event, at least once and in order, while this node is the leader.
@@ -180,8 +188,8 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   ///
   /// @param name 1 to 100 letters, digits, dots, hyphens or underscores
   /// @throws IllegalArgumentException if this node already has a consumer with this name
-  public void consume(String name, Consumer<Event<E>> action) {
-    service.worker().consume(name, receiver(action));
+  public void consume(String name, SideEffect<E> action) {
+    service.worker().consume(name, receiver(Objects.requireNonNull(action, "action")));
   }
 
   /// Makes the cluster forget a consumer, and stop keeping events for it. A leader that still
@@ -191,10 +199,9 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
     var unused = replica.submit(new ServiceEntry.RemoveConsumer(name));
   }
 
-  private EventCursor.Receiver receiver(Consumer<Event<E>> listener) {
-    Objects.requireNonNull(listener, "listener");
+  private EventCursor.Receiver receiver(SideEffect<E> action) {
     Codec.Decoder<E> decoder = service.types().eventDecoder();
-    return (number, json) -> listener.accept(new Event<>(number, decoder.decode(json)));
+    return (number, json) -> action.run(new Event<>(number, decoder.decode(json)));
   }
 
   /// {@inheritDoc} A service has no users, so [Admin#auth] throws an [InvalidRequestException].

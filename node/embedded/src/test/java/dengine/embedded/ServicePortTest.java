@@ -257,14 +257,21 @@ final class ServicePortTest {
     try (var cluster = new TallyCluster(directory, 1, Capacities.STANDARD, settings)) {
       var latency = cluster.node(1).host().operations().latency().orElseThrow();
       Queue<String> timed = new ConcurrentLinkedQueue<>();
-      latency.listen((request, nanos) -> timed.add(request.describe()));
+      Queue<Long> slow = new ConcurrentLinkedQueue<>();
+      latency.listen(
+          (request, nanos) -> {
+            timed.add(request.describe());
+            if (latency.isSlow(nanos)) {
+              slow.add(nanos);
+            }
+          });
       var counter = port(cluster.node(1)).requestCounter();
 
       cluster.client().submit(new Announce(10_000, 100));
       cluster.client().query(new Total());
       assertThat(cluster.stub(1).submit(command(ADD_ONE)).getResult()).isEqualTo("1");
 
-      await().until(() -> counter.activity().writes() >= 2 && latency.slowRequests() > 0);
+      await().until(() -> counter.activity().writes() >= 2 && !slow.isEmpty());
       assertThat(counter.activity().requests()).isGreaterThan(counter.activity().writes());
       await().until(() -> timed.contains("user=\"\" call=query prefix=\"Total\" result=ok"));
     }

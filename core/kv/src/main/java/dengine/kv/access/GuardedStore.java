@@ -295,6 +295,21 @@ public final class GuardedStore implements KeyValueStore {
   }
 
   @Override
+  public boolean pausesForSnapshot() {
+    return inner.pausesForSnapshot();
+  }
+
+  @Override
+  public boolean usesClusterTime() {
+    return inner.usesClusterTime();
+  }
+
+  @Override
+  public boolean digestDependsOnRelease() {
+    return inner.digestDependsOnRelease();
+  }
+
+  @Override
   public boolean neverWaits() {
     return inner.neverWaits();
   }

@@ -4,7 +4,6 @@ import dengine.api.service.Subscription;
 import dengine.engine.Node;
 import dengine.engine.ReplicaStatus;
 import dengine.machine.typed.TypedAdapter;
-import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -24,7 +23,7 @@ public final class EventCursor implements Subscription {
     }
 
     /// Processes an event.
-    void accept(long number, byte[] json) throws IOException;
+    void accept(long number, byte[] json) throws Exception;
 
     /// Handles a failure to read or process the next event, and returns whether the cursor stays
     /// open to try again. By default it ends.
@@ -85,7 +84,7 @@ public final class EventCursor implements Subscription {
   }
 
   /// Returns whether there may be more.
-  private boolean deliverPage() throws IOException {
+  private boolean deliverPage() throws Exception {
     long number = position.get();
     List<byte[]> page = feed.apply(number);
     for (byte[] json : page) {

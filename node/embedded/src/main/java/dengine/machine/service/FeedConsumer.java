@@ -1,7 +1,6 @@
 package dengine.machine.service;
 
 import dengine.engine.Node;
-import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /// Runs a named consumer on the leader. Its position is recorded in the log after it has processed
@@ -77,7 +76,7 @@ final class FeedConsumer implements EventCursor.Receiver {
   }
 
   @Override
-  public void accept(long number, byte[] json) throws IOException {
+  public void accept(long number, byte[] json) throws Exception {
     wake.run(); // to record the previous event, in case this one takes long
     activity.consuming.set(true);
     try {

@@ -22,7 +22,7 @@ public record MemberPattern(String address, int initialSize, int firstOrdinal) {
 
   static final int MAX_SIZE = 9;
 
-  private static final String ORDINAL = "{ordinal}";
+  static final String ORDINAL = "{ordinal}";
   private static final String NUMBER = "(0|[1-9][0-9]{0,8})";
 
   static final ValueType<String> TYPE =

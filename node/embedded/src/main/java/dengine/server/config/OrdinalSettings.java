@@ -25,6 +25,12 @@ final class OrdinalSettings {
   static void derive(ResolvedSettings values, @Nullable String hostName) {
     Optional<String> address = values.optional(Settings.MEMBER_PATTERN);
     if (address.isEmpty()) {
+      if (httpAddress(values)
+          .filter(http -> http.host().contains(MemberPattern.ORDINAL))
+          .isPresent()) {
+        values.rejectCombination(
+            Settings.HTTP_ADDRESS, MemberPattern.ORDINAL + " needs cluster.member_pattern");
+      }
       return;
     }
     for (Setting<?> other : List.of(Settings.INITIAL_CLUSTER, Settings.JOIN)) {
@@ -58,6 +64,20 @@ final class OrdinalSettings {
     }
   }
 
+  /// The HTTP address, with this node's ordinal if its host has the placeholder. Members on one
+  /// machine need that.
+  static Optional<HostPort> httpAddress(ResolvedSettings values) {
+    Optional<HostPort> given = values.optional(Settings.HTTP_ADDRESS);
+    if (!values.isGiven(Settings.MEMBER_PATTERN)) {
+      return given;
+    }
+    long ordinal = values.get(Settings.NODE_ID) - 1L + values.get(Settings.FIRST_ORDINAL);
+    return given.map(
+        http ->
+            new HostPort(
+                http.host().replace(MemberPattern.ORDINAL, Long.toString(ordinal)), http.port()));
+  }
+
   private static void deriveId(ResolvedSettings values, MemberPattern pattern, String hostName) {
     OptionalInt id = pattern.idOf(hostName);
     if (id.isPresent()) {
@@ -69,7 +89,7 @@ final class OrdinalSettings {
         "the host name %s is not a member's: the first member is %s (cluster.first_ordinal = %d);"
                 .formatted(
                     ValueType.quoted(hostName), pattern.addressOf(1).host(), pattern.firstOrdinal())
-            + " correct the pattern, or set cluster.node_id");
+            + " correct the pattern, or set the variable HOSTNAME or cluster.node_id");
   }
 
   /// Empty if it is unknown. `InetAddress` comes last, because it fails if the name does not

@@ -131,7 +131,7 @@ public final class ServerConfigBuilder {
         watch(values),
         join(values),
         values.get(Settings.STATE_MACHINE),
-        values.optional(Settings.HTTP_ADDRESS),
+        OrdinalSettings.httpAddress(values),
         values.effective(),
         Stream.concat(fileWarnings.stream(), SettingWarnings.of(values).stream()).toList(),
         tls(values),
@@ -215,8 +215,7 @@ public final class ServerConfigBuilder {
 
   private static void checkHttp(ResolvedSettings values) {
     HostPort grpc = values.get(Settings.LISTEN_ADDRESS);
-    if (grpc.port() != 0
-        && values.optional(Settings.HTTP_ADDRESS).filter(grpc::equals).isPresent()) {
+    if (grpc.port() != 0 && OrdinalSettings.httpAddress(values).filter(grpc::equals).isPresent()) {
       values.rejectValue(
           Settings.HTTP_ADDRESS, "is already used by listen_address; choose another port");
     }

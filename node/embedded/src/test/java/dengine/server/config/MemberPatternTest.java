@@ -82,6 +82,18 @@ final class MemberPatternTest {
         .contains("cluster.member_pattern", pattern, "{ordinal} once in the host");
   }
 
+  @Test
+  void theHttpAddressMayHaveTheOrdinalToo() {
+    String http = "127.0.0.{ordinal}:9082";
+
+    assertThat(on("app-4", PATTERN).set("monitoring.http_address", http).build().httpAddress())
+        .contains(new HostPort("127.0.0.4", 9082));
+    assertThat(problems(ServerConfig.builder().set("monitoring.http_address", http)))
+        .singleElement()
+        .asString()
+        .contains("needs cluster.member_pattern");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "cluster.initial_cluster, 1=a:1, follows from cluster.member_pattern",
