@@ -133,11 +133,12 @@ final class ExamplesTest {
         flat(
             Files.readString(SOURCES.resolve("EmbeddedExample.java"))
                 + Files.readString(SOURCES.resolve("GrpcExample.java"))
+                + Files.readString(SOURCES.resolve("jobs/JobQueue.java"))
                 + Files.readString(SOURCES.resolve("inventory/InventoryExample.java")));
 
     List<String> blocks = JAVA_BLOCK.matcher(readme).results().map(b -> b.group(1)).toList();
 
-    assertThat(blocks).hasSize(3).allSatisfy(block -> assertThat(programs).contains(flat(block)));
+    assertThat(blocks).hasSize(4).allSatisfy(block -> assertThat(programs).contains(flat(block)));
   }
 
   @Test

@@ -5,8 +5,6 @@ import dengine.api.Condition;
 import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.Operation;
-import dengine.api.RangeQuery;
-import dengine.api.RangeResult;
 import dengine.api.Transaction;
 import dengine.api.expiry.Expiry;
 import dengine.kv.command.Action;
@@ -55,15 +53,6 @@ public record TransactionCommand(Transaction transaction) {
 
     /// Whether there is such a lease.
     boolean hasLease(long id);
-  }
-
-  /// The steps of a read-only transaction that runs outside the log.
-  ///
-  /// @hidden
-  public interface ReadSteps extends Steps {
-
-    /// Runs a query with the limits of a single read, instead of those of a log entry.
-    RangeResult query(RangeQuery query);
   }
 
   /// Whether these bytes encode a transaction rather than a [Command].

@@ -13,9 +13,9 @@ import dengine.api.RangeResult;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.api.expiry.Expiry;
-import dengine.kv.TransactionCommand.ReadSteps;
 import dengine.kv.command.TransactionCodec;
 import dengine.kv.dedup.EvictedResult;
+import dengine.kv.range.RangeReads;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -111,7 +111,7 @@ final class TransactionRun {
               yield null;
             }
             case Operation.Query(RangeQuery query)
-                when !query.keys().isOneKey() && !(store instanceof ReadSteps) -> {
+                when !query.keys().isOneKey() && !(store instanceof RangeReads) -> {
               store.visit(query.keys(), false, (unused, ignored, unused2) -> mayVisit());
               yield null;
             }
@@ -249,7 +249,7 @@ final class TransactionRun {
   }
 
   private RangeResult read(RangeQuery query) {
-    if (store instanceof ReadSteps reads) {
+    if (store instanceof RangeReads reads) {
       return reads.query(query);
     }
     long max = hasReads ? Limits.LARGEST_RESPONSE / 2 : Limits.LARGEST_RESPONSE;

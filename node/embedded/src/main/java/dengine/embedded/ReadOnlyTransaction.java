@@ -15,6 +15,7 @@ import dengine.grpc.call.ResultSize;
 import dengine.kv.BatchWork;
 import dengine.kv.RecordVisitor;
 import dengine.kv.TransactionCommand;
+import dengine.kv.range.RangeReads;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Only each single read is bounded, so it gives up on large transactions. They go through the log,
 /// which limits a transaction as a whole.
-final class ReadOnlyTransaction implements TransactionCommand.ReadSteps {
+final class ReadOnlyTransaction implements TransactionCommand.Steps, RangeReads {
 
   private static final long MAX_BYTES = 256 << 10;
   private static final long MAX_KEYS = 10_000;

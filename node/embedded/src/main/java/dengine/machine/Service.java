@@ -3,17 +3,14 @@ package dengine.machine;
 import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
-import java.util.ArrayList;
+import dengine.machine.definition.ServiceParts;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.jetbrains.annotations.ApiStatus;
@@ -55,55 +52,9 @@ public final class Service<S, E> {
     void apply(S state, C command, Context<E> context);
   }
 
-  /// The parts of a service. Internal: public for the package that runs it.
-  ///
-  /// @hidden
-  @ApiStatus.Internal
-  @SuppressWarnings("InvalidBlockTag")
-  public static final class Parts<S, E> {
-    public final String name;
-    public final Supplier<S> factory;
-    public final Class<E> events;
-    public final Map<Class<?>, Operation<S, Object, @Nullable Object, E>> commands =
-        new LinkedHashMap<>();
-    public final Map<Class<?>, Action<S, Object, E>> timers = new LinkedHashMap<>();
-    public final Map<Class<?>, BiFunction<S, Object, @Nullable Object>> queries =
-        new LinkedHashMap<>();
-    public final Map<Class<?>, Integer> since = new LinkedHashMap<>();
-    public final List<ToIntFunction<Object>> requirements = new ArrayList<>();
-    public final List<Class<?>> extended = new ArrayList<>();
-    public int version = 1;
-    public long maxTimerBytes = 64L << 20;
-    public @Nullable Codec<S> stateCodec;
-    public @Nullable ToLongFunction<S> digest;
-    public @Nullable UnaryOperator<S> view;
+  private final ServiceParts<S, E, Context<E>> parts;
 
-    private Parts(String name, Supplier<S> factory, Class<E> events) {
-      this.name = Objects.requireNonNull(name, "name");
-      this.factory = Objects.requireNonNull(factory, "factory");
-      this.events = Objects.requireNonNull(events, "events");
-    }
-
-    private Parts<S, E> copy() {
-      Parts<S, E> copy = new Parts<>(name, factory, events);
-      copy.commands.putAll(commands);
-      copy.timers.putAll(timers);
-      copy.queries.putAll(queries);
-      copy.since.putAll(since);
-      copy.requirements.addAll(requirements);
-      copy.extended.addAll(extended);
-      copy.version = version;
-      copy.maxTimerBytes = maxTimerBytes;
-      copy.stateCodec = stateCodec;
-      copy.digest = digest;
-      copy.view = view;
-      return copy;
-    }
-  }
-
-  private final Parts<S, E> parts;
-
-  private Service(Parts<S, E> parts) {
+  private Service(ServiceParts<S, E, Context<E>> parts) {
     this.parts = parts;
   }
 
@@ -112,7 +63,7 @@ public final class Service<S, E> {
   /// @param name identifies the service. A node rejects data and peers with another name
   /// @param factory creates a new, empty state each time it is called
   public static <S, E> Service<S, E> of(String name, Supplier<S> factory, Class<E> events) {
-    return new Service<>(new Parts<>(name, factory, events));
+    return new Service<>(new ServiceParts<>(name, factory, events));
   }
 
   /// Starts the definition of a service that publishes no events.
@@ -204,7 +155,8 @@ public final class Service<S, E> {
   /// Saves the state with this codec instead of as JSON. Nodes then compare their states only if
   /// there is a [#digest].
   public Service<S, E> stateCodec(Codec<S> codec) {
-    return with(next -> next.stateCodec = Objects.requireNonNull(codec, "codec"));
+    return with(
+        next -> next.stateCodec = new ServiceParts.StateCodec<>(codec::encode, codec::decode));
   }
 
   /// Replaces the default digest, which covers only a state of up to 20,000 values. See
@@ -236,12 +188,12 @@ public final class Service<S, E> {
   /// @hidden
   @ApiStatus.Internal
   @SuppressWarnings("InvalidBlockTag")
-  public Parts<S, E> parts() {
+  public ServiceParts<S, E, Context<E>> parts() {
     return parts.copy();
   }
 
-  private Service<S, E> with(Consumer<Parts<S, E>> change) {
-    Parts<S, E> next = parts.copy();
+  private Service<S, E> with(Consumer<ServiceParts<S, E, Context<E>>> change) {
+    ServiceParts<S, E, Context<E>> next = parts.copy();
     change.accept(next);
     return new Service<>(next);
   }

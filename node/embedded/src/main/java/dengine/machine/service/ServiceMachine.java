@@ -349,7 +349,7 @@ public final class ServiceMachine<S, E>
     if (types.state != null) {
       types.state.write(saved, out);
     } else {
-      out.write(Objects.requireNonNull(types.parts.stateCodec).encode(saved));
+      out.write(Objects.requireNonNull(types.parts.stateCodec).encoder().apply(saved));
     }
   }
 
@@ -383,7 +383,7 @@ public final class ServiceMachine<S, E>
   private S readState(InputStream in) throws IOException {
     return types.state != null
         ? types.state.read(in)
-        : Objects.requireNonNull(types.parts.stateCodec).decode(in.readAllBytes());
+        : Objects.requireNonNull(types.parts.stateCodec).decoder().apply(in.readAllBytes());
   }
 
   @Override

@@ -6,7 +6,9 @@ import dengine.api.service.Query;
 import dengine.json.Json;
 import dengine.json.JsonState;
 import dengine.machine.Codec;
+import dengine.machine.Context;
 import dengine.machine.Service;
+import dengine.machine.definition.ServiceParts;
 import dengine.machine.session.MachineName;
 import dengine.machine.typed.FailureLog;
 import java.io.IOException;
@@ -28,7 +30,7 @@ public final class ServiceTypes<S, E> {
 
   private static final int MAX_MESSAGE_LENGTH = 4096;
 
-  final Service.Parts<S, E> parts;
+  final ServiceParts<S, E, Context<E>> parts;
   final FailureLog log;
   final Json<Object> commands;
   final Json<Object> timers;
@@ -47,7 +49,7 @@ public final class ServiceTypes<S, E> {
 
   /// Takes a copy of a service's parts, which must not change afterwards.
   @SuppressWarnings("ReferenceEquality") // two empty states may be equal
-  public ServiceTypes(Service.Parts<S, E> parts) {
+  public ServiceTypes(ServiceParts<S, E, Context<E>> parts) {
     this.parts = parts;
     this.log = new FailureLog(MachineName.requireValid(parts.name));
     if (parts.factory.get() == parts.factory.get()) {

@@ -83,6 +83,14 @@ final class MemberPatternTest {
   }
 
   @Test
+  void membersOnTheCommandLineOverrideAPatternInTheEnvironment() {
+    ServerConfig drill = on("laptop", PATTERN).set("cluster.initial_cluster", "1=a:1").build();
+
+    assertThat(drill.memberPattern()).isEmpty();
+    assertThat(drill.members()).hasSize(1);
+  }
+
+  @Test
   void theHttpAddressMayHaveTheOrdinalToo() {
     String http = "127.0.0.{ordinal}:9082";
 
@@ -102,10 +110,9 @@ final class MemberPatternTest {
     "cluster.first_ordinal, -1, 0"
   })
   void aSettingThatDoesNotFitIsTheOnlyProblemReported(String key, String value, String hint) {
-    assertThat(problems(on("app-4", PATTERN).set(key, value)))
-        .singleElement()
-        .asString()
-        .contains(key, hint);
+    var both = on("app-4", PATTERN).set("cluster.member_pattern", PATTERN).set(key, value);
+
+    assertThat(problems(both)).singleElement().asString().contains(key, hint);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dengine.testkit.simulation;
 
 import dengine.machine.Service;
+import dengine.machine.definition.ServiceParts;
 import java.io.Serializable;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Field;
@@ -106,7 +107,7 @@ record ReleaseReference(Class<?> owner, String name, boolean isMethod) implement
       parts.add(service.parts());
     } else if (value instanceof Map<?, ?> map) {
       Stream.of(map.keySet(), map.values()).forEach(parts::addAll);
-    } else if (value instanceof Service.Parts<?, ?> || value.getClass().isHidden()) {
+    } else if (value instanceof ServiceParts<?, ?, ?> || value.getClass().isHidden()) {
       for (Field field : value.getClass().getDeclaredFields()) {
         parts.add(opened(field).get(value));
       }

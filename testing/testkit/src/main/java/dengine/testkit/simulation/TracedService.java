@@ -3,6 +3,7 @@ package dengine.testkit.simulation;
 import dengine.api.service.CommandRejectedException;
 import dengine.machine.Context;
 import dengine.machine.Service;
+import dengine.machine.definition.ServiceParts;
 import dengine.machine.service.ServiceMachine;
 import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceTypes;
@@ -23,7 +24,7 @@ final class TracedService<S, E> {
 
   @SuppressWarnings("NullAway") // it does not see that the result of an operation may be null
   TracedService(Service<S, E> service) {
-    Service.Parts<S, E> parts = service.parts();
+    ServiceParts<S, E, Context<E>> parts = service.parts();
     parts.commands.replaceAll(
         (type, operation) ->
             (state, command, context) ->

@@ -88,8 +88,9 @@ final class FeedReaders {
     return true;
   }
 
+  /// The feed keeps half of its limit for subscribers.
   private boolean mayBeDropped(long number) {
-    return (history.published() - number + 1) * MAX_EVENT_BYTES > feedBytes;
+    return (history.published() - number + 1) * MAX_EVENT_BYTES > feedBytes / 2;
   }
 
   boolean consumerHasEverything() {

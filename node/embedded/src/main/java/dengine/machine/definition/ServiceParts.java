@@ -1,0 +1,79 @@
+package dengine.machine.definition;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// What an application has said about its service. The public `Service` fills it in, and gives a
+/// copy to the code that runs it.
+///
+/// @param <S> the state
+/// @param <E> the events
+/// @param <X> the public `Context`, on which this package must not depend
+public final class ServiceParts<S, E, X> {
+
+  /// Applies a command.
+  public interface Operation<S, X> {
+    @Nullable Object apply(S state, Object command, X context);
+  }
+
+  /// Applies a timer.
+  public interface Action<S, X> {
+    void apply(S state, Object timer, X context);
+  }
+
+  /// One direction of a [StateCodec].
+  public interface Conversion<A, B> {
+    B apply(A value) throws IOException;
+  }
+
+  /// The application's own format for the state.
+  public record StateCodec<S>(Conversion<S, byte[]> encoder, Conversion<byte[], S> decoder) {}
+
+  public final String name;
+  public final Supplier<S> factory;
+  public final Class<E> events;
+  public final Map<Class<?>, Operation<S, X>> commands = new LinkedHashMap<>();
+  public final Map<Class<?>, Action<S, X>> timers = new LinkedHashMap<>();
+  public final Map<Class<?>, BiFunction<S, Object, @Nullable Object>> queries =
+      new LinkedHashMap<>();
+  public final Map<Class<?>, Integer> since = new LinkedHashMap<>();
+  public final List<ToIntFunction<Object>> requirements = new ArrayList<>();
+  public final List<Class<?>> extended = new ArrayList<>();
+  public int version = 1;
+  public long maxTimerBytes = 64L << 20;
+  public @Nullable StateCodec<S> stateCodec;
+  public @Nullable ToLongFunction<S> digest;
+  public @Nullable UnaryOperator<S> view;
+
+  public ServiceParts(String name, Supplier<S> factory, Class<E> events) {
+    this.name = Objects.requireNonNull(name, "name");
+    this.factory = Objects.requireNonNull(factory, "factory");
+    this.events = Objects.requireNonNull(events, "events");
+  }
+
+  public ServiceParts<S, E, X> copy() {
+    ServiceParts<S, E, X> copy = new ServiceParts<>(name, factory, events);
+    copy.commands.putAll(commands);
+    copy.timers.putAll(timers);
+    copy.queries.putAll(queries);
+    copy.since.putAll(since);
+    copy.requirements.addAll(requirements);
+    copy.extended.addAll(extended);
+    copy.version = version;
+    copy.maxTimerBytes = maxTimerBytes;
+    copy.stateCodec = stateCodec;
+    copy.digest = digest;
+    copy.view = view;
+    return copy;
+  }
+}
