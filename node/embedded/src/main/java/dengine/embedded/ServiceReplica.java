@@ -55,6 +55,8 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   /// What a [consumer][#consume] does for an event.
   @FunctionalInterface
   public interface SideEffect<E> {
+    /// Runs on the leader.
+    ///
     /// @throws Exception to get the same event again after a pause
     void run(Event<E> event) throws Exception;
   }

@@ -41,6 +41,8 @@ public final class Service<S, E> {
   /// Applies a command to the state, and returns its result.
   @FunctionalInterface
   public interface Operation<S, C, R extends @Nullable Object, E> {
+    /// Runs on every node.
+    ///
     /// @throws CommandRejectedException to decline the command; any other exception is a bug
     R apply(S state, C command, Context<E> context);
   }
@@ -48,6 +50,8 @@ public final class Service<S, E> {
   /// Applies a timer, or a command without a result, to the state.
   @FunctionalInterface
   public interface Action<S, C, E> {
+    /// Runs on every node.
+    ///
     /// @throws CommandRejectedException to decline a command; any other exception is a bug
     void apply(S state, C command, Context<E> context);
   }

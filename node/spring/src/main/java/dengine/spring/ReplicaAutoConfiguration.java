@@ -59,14 +59,23 @@ final class ReplicaAutoConfiguration {
   }
 
   @Bean
-  @ConditionalOnSingleCandidate(Service.class)
+  @ConditionalOnBean(Service.class)
   @ConditionalOnMissingBean(ServiceReplica.class)
   <S, E> ServiceReplica<S, E> dengineServiceReplica(
       Service<S, E> service,
+      ListableBeanFactory beans,
       DEngineProperties properties,
       DataDirectory directory,
       ObjectProvider<EngineConfigCustomizer> customizers,
       Environment environment) {
+    if (beans.getBeanNamesForType(SimpleStateMachine.class, true, false).length > 0) {
+      throw new IllegalStateException(
+          "The application has a Service bean and a SimpleStateMachine bean, but the properties"
+              + " describe one node. Keep one of them, or define the ServiceReplica bean yourself.");
+    }
+    if (beans.getBeanNamesForType(Client.class, true, false).length == 0) {
+      rejectLockProperties(Binder.get(environment));
+    }
     return new EngineProperties(properties, environment, directory, customizers)
         .startService(service);
   }

@@ -136,11 +136,15 @@ public final class ServiceTypes<S, E> {
     }
   }
 
+  /// Checks a local caller's command.
+  ///
   /// @throws InvalidRequestException if the service does not have this command
   public void requireCommand(Object command) {
     require(parts.commands.keySet(), command, "command");
   }
 
+  /// Checks a local caller's query.
+  ///
   /// @throws InvalidRequestException if the service does not have this query
   public void requireQuery(Object query) {
     require(parts.queries.keySet(), query, "query");
@@ -155,6 +159,7 @@ public final class ServiceTypes<S, E> {
   }
 
   /// Encodes the result of a command or a query. Other outcomes stay as they are.
+  @SuppressWarnings("NullAway") // the format accepts null
   public Outcome forRemoteCaller(Object request, boolean isQuery, Outcome outcome) {
     if (!(outcome instanceof Outcome.Value result)) {
       return outcome;

@@ -22,6 +22,8 @@ public final class FailureLog {
     this.machine = machine;
   }
 
+  /// Logs a failure, unless one of its kind was logged recently.
+  ///
   /// @param event the name of the event in the log
   /// @param fields describe what failed, as `key=value` pairs
   public void report(String event, Supplier<String> fields, Throwable failure) {

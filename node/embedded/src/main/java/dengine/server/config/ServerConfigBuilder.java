@@ -105,6 +105,9 @@ public final class ServerConfigBuilder {
     if (program.containsKey(Settings.INITIAL_CLUSTER.key())) {
       // Such as on the command line of a restore drill, which borrows the production file.
       given.remove(Settings.MEMBER_PATTERN.key());
+      given.computeIfPresent(
+          Settings.HTTP_ADDRESS.key(),
+          (unused, http) -> http.value().toString().contains(MemberPattern.ORDINAL) ? null : http);
     }
     given.putAll(program);
     ResolvedSettings values = new ResolvedSettings(given, problems);

@@ -150,6 +150,16 @@ final class InspectedMachine implements StateMachine {
   }
 
   @Override
+  public boolean pausesForSnapshot() {
+    return adapter.pausesForSnapshot();
+  }
+
+  @Override
+  public boolean usesClusterTime() {
+    return adapter.usesClusterTime();
+  }
+
+  @Override
   public int newestVersion() {
     return adapter.newestVersion();
   }

@@ -107,7 +107,11 @@ record ReleaseReference(Class<?> owner, String name, boolean isMethod) implement
       parts.add(service.parts());
     } else if (value instanceof Map<?, ?> map) {
       Stream.of(map.keySet(), map.values()).forEach(parts::addAll);
-    } else if (value instanceof ServiceParts<?, ?, ?> || value.getClass().isHidden()) {
+    } else if (value instanceof List<?> list) {
+      parts.addAll(list);
+    } else if (value instanceof ServiceParts<?, ?, ?>
+        || value instanceof ServiceParts.StateCodec<?>
+        || value.getClass().isHidden()) {
       for (Field field : value.getClass().getDeclaredFields()) {
         parts.add(opened(field).get(value));
       }

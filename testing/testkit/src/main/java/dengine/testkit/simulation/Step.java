@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// @param bug an unexpected exception from a service
 /// @param details null unless a failure is being explained
 record Step(
-    Object release, @Nullable Object result, @Nullable Exception bug, @Nullable Details details) {
+    Object release, @Nullable Object result, @Nullable Throwable bug, @Nullable Details details) {
 
   private static final String COMMAND = "\n  command: ";
   private static final int CONTEXT = 80;

@@ -20,7 +20,7 @@ final class TracedService<S, E> {
   private final ServiceTypes<S, E> types;
   private final ServiceMonitor activity;
   private final List<String> calls = new ArrayList<>();
-  private @Nullable Exception bug;
+  private @Nullable Throwable bug;
 
   @SuppressWarnings("NullAway") // it does not see that the result of an operation may be null
   TracedService(Service<S, E> service) {
@@ -37,7 +37,12 @@ final class TracedService<S, E> {
                       timer,
                       context,
                       traced -> {
-                        action.apply(state, timer, traced);
+                        try {
+                          action.apply(state, timer, traced);
+                        } catch (CommandRejectedException rejection) {
+                          throw new IllegalStateException(
+                              "a timer has no caller to reject", rejection);
+                        }
                         return null;
                       });
             });
@@ -77,7 +82,7 @@ final class TracedService<S, E> {
     } catch (CommandRejectedException rejection) {
       calls.add(ValueText.of(request) + " was rejected");
       throw rejection;
-    } catch (Exception thrown) { // other languages need not declare checked exceptions
+    } catch (Throwable thrown) { // such as a failed assertion
       calls.add(ValueText.of(request) + " threw " + thrown.getClass().getName());
       bug = bug == null ? thrown : bug;
       throw thrown;

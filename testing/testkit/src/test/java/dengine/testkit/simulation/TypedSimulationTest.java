@@ -124,6 +124,24 @@ final class TypedSimulationTest {
 
   @Test
   @Tag("slow")
+  void failedAssertionOrRejectionInATimerIsABug() {
+    var asserts =
+        seats(
+            (seats, timer, context) -> {
+              throw new AssertionError("no such seat");
+            });
+    var rejects =
+        seats(
+            (seats, timer, context) -> {
+              throw new CommandRejectedException("no such seat");
+            });
+
+    assertThatThrownBy(() -> asserts.like(SMALL_RUN).run(10)).hasMessageContaining("has a bug");
+    assertThatThrownBy(() -> rejects.like(SMALL_RUN).run(10)).hasMessageContaining("has a bug");
+  }
+
+  @Test
+  @Tag("slow")
   void eventThatDiffersBetweenNodesIsShown() {
     var simulation = seats((seats, timer, context) -> context.publish(new Freed(seats.hashCode())));
 
