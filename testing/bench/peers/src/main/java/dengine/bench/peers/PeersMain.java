@@ -5,15 +5,21 @@ import dengine.bench.measure.Sample;
 import dengine.bench.peers.nodes.Side;
 import dengine.bench.peers.nodes.Slot;
 import dengine.bench.peers.nodes.Tally;
+import dengine.fixtures.load.ClosedLoop;
+import java.io.File;
 import java.io.IOException;
+import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
@@ -27,7 +33,7 @@ import picocli.CommandLine.TypeConversionException;
       "Compares a counter on Replica with the same counter on other Java Raft engines.",
       "Each side is three nodes in one process and receives asynchronous increments. The sides "
           + "take turns, and the others are suspended meanwhile. The run fails if a counter "
-          + "does not match the acknowledged commands. The defaults take about seven minutes "
+          + "does not match the acknowledged commands. The defaults take about 12 minutes "
           + "and several gigabytes of disk."
     },
     footer = {
@@ -40,7 +46,11 @@ import picocli.CommandLine.TypeConversionException;
       "  ratis             Apache Ratis: syncs, gRPC",
       "  microraft-sqlite  MicroRaft with its SQLite store: syncs, no sockets",
       "  ours-memory       d-engine: files, but no write waits for a sync; no sockets",
-      "  microraft         MicroRaft: no files, no sockets"
+      "  microraft         MicroRaft: no files, no sockets",
+      "  ours-remote       a Service, called through ReplicaClient",
+      "  jraft-remote      jraft, called through its RPC client",
+      "  ratis-remote      ratis, called through RaftClient",
+      "  baseline          like ours, with the build that --baseline names"
     },
     showDefaultValues = true,
     sortOptions = false,
@@ -58,8 +68,14 @@ public final class PeersMain implements Callable<Integer> {
       paramLabel = "SIDE",
       split = ",",
       showDefaultValue = Help.Visibility.NEVER,
-      description = "The sides that run, in this order. Default: all.")
-  private List<Side> sides = List.of(Side.values());
+      description = "The sides that run, in this order. Default: all except baseline.")
+  private List<Side> sides = List.copyOf(EnumSet.complementOf(EnumSet.of(Side.BASELINE)));
+
+  @Option(
+      names = "--baseline",
+      paramLabel = "PATH",
+      description = "The directory testing/bench/target/lib of another build of d-engine.")
+  private @Nullable Path baseline;
 
   @Option(
       names = "--in-flight",
@@ -142,6 +158,12 @@ public final class PeersMain implements Callable<Integer> {
     require(
         Files.isDirectory(dir) && Files.isWritable(dir),
         "--dir = " + dir + ", permitted: a directory that can be written to");
+    require(
+        sides.contains(Side.BASELINE) == (baseline != null),
+        "--baseline and the side baseline need each other: --sides ours,baseline --baseline PATH");
+    require(
+        baseline == null || Files.isDirectory(baseline),
+        "--baseline = " + baseline + ", permitted: a directory with the jars of d-engine");
   }
 
   private void requireEachOnce(String flag, List<?> values) {
@@ -166,7 +188,7 @@ public final class PeersMain implements Callable<Integer> {
     Comparison comparison = new Comparison();
     Map<Side, Tally> tallies = new EnumMap<>(Side.class);
     for (Side side : sides) {
-      SideProcess process = workspace.start(side);
+      SideProcess process = workspace.start(side, classPath(side));
       for (int inFlight : loads) {
         comparison.add(
             Results.name(side, inFlight),
@@ -179,6 +201,22 @@ public final class PeersMain implements Callable<Integer> {
     }
     comparison.run(duration(warmUpSeconds / loads.size()), slots, duration(slotSeconds));
     return new Results(sides, loads, comparison, tallies);
+  }
+
+  private String classPath(Side side) throws URISyntaxException {
+    if (side != Side.BASELINE) {
+      return System.getProperty(side.isOurs() ? "java.class.path" : "dengine.peers.class.path");
+    }
+    // The load generator is this build's, so that only the engine differs.
+    return String.join(
+        File.pathSeparator,
+        jarOf(Side.class),
+        jarOf(ClosedLoop.class),
+        Objects.requireNonNull(baseline).toAbsolutePath() + File.separator + "*");
+  }
+
+  private static String jarOf(Class<?> type) throws URISyntaxException {
+    return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI()).toString();
   }
 
   private static Duration duration(double seconds) {

@@ -49,7 +49,7 @@ final class Results {
     System.out.printf(
         "%nRates are medians of the slots, ratios are medians of the ratios within each round."
             + " %d processors, Java %s.%n"
-            + "Only Aeron's commands come from a client over a socket.%n",
+            + "Commands come over a socket only for aeron and the remote sides.%n",
         Runtime.getRuntime().availableProcessors(), Runtime.version());
   }
 

@@ -47,7 +47,7 @@ final class SideProcess {
   }
 
   /// Starts the process, and suspends it until its first turn.
-  static SideProcess start(Side side, Path data, Path buffers) {
+  static SideProcess start(Side side, String classPath, Path data, Path buffers) {
     List<String> options = new ArrayList<>(JAVA_OPTIONS);
     // Libraries unpack native code into the one and write logs into the other.
     options.add("-Djava.io.tmpdir=" + data);
@@ -56,7 +56,7 @@ final class SideProcess {
         .filter(option -> !option.isEmpty())
         .forEach(options::add);
     options.add("-cp");
-    options.add(System.getProperty(side.isOurs() ? "java.class.path" : "dengine.peers.class.path"));
+    options.add(classPath);
     Path log = data.resolve("stderr.log");
     ChildProcess process =
         Launcher.java(
@@ -74,11 +74,18 @@ final class SideProcess {
     if (!process.isAlive()) {
       throw ended();
     }
+    Duration cpuBefore = process.cpuTime();
+    long start = System.nanoTime();
     process.signal("CONT");
     process.send(inFlight + " " + time);
     Slot slot = awaitSlot();
     process.signal("STOP");
-    System.err.printf("%s, %d in flight: %s/s%n", side, inFlight, Report.rate(slot.perSecond()));
+    // Idle cores suggest that a setting limits the engine, or that it waits for the disk.
+    long cpuPercent =
+        100 * process.cpuTime().minus(cpuBefore).toNanos() / (System.nanoTime() - start);
+    System.err.printf(
+        "%s, %d in flight: %s/s, %d%% CPU%n",
+        side, inFlight, Report.rate(slot.perSecond()), cpuPercent);
     if (slot.failed() > 0) {
       System.err.printf(
           "%s: %d commands failed, the last with: %s%n", side, slot.failed(), slot.lastFailure());

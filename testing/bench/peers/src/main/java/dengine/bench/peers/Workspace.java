@@ -31,7 +31,7 @@ final class Workspace implements AutoCloseable {
     return workspace;
   }
 
-  synchronized SideProcess start(Side side) throws IOException {
+  synchronized SideProcess start(Side side, String classPath) throws IOException {
     if (closed) {
       throw new IOException("interrupted");
     }
@@ -39,7 +39,7 @@ final class Workspace implements AutoCloseable {
     // Aeron's buffers are mapped files, which it keeps in shared memory where there is some.
     Path buffers =
         side == Side.AERON && Files.isWritable(SHARED_MEMORY) ? newDirectory(SHARED_MEMORY) : data;
-    SideProcess process = SideProcess.start(side, data, buffers);
+    SideProcess process = SideProcess.start(side, classPath, data, buffers);
     processes.add(process);
     return process;
   }

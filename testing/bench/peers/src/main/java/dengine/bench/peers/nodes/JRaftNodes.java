@@ -13,12 +13,14 @@ import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
+import com.alipay.sofa.jraft.util.Endpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /// SOFAJRaft with default settings: its log is in RocksDB and synced, nodes talk over TCP, and it
 /// takes no snapshots.
@@ -56,6 +58,11 @@ final class JRaftNodes implements Nodes {
   private Node leader;
 
   JRaftNodes(Path data) throws IOException {
+    this(data, (_, _) -> {});
+  }
+
+  /// Passes each node and its server to `started`.
+  JRaftNodes(Path data, BiConsumer<Node, BoltRpcServer> started) throws IOException {
     List<PeerId> peers =
         Loopback.freeTcpPorts(COUNT).stream().map(port -> new PeerId(Loopback.HOST, port)).toList();
     for (int i = 0; i < COUNT; i++) {
@@ -66,7 +73,9 @@ final class JRaftNodes implements Nodes {
       options.setRaftMetaUri(directory.resolve("meta").toString());
       options.setInitialConf(new Configuration(peers));
       PeerId self = peers.get(i);
-      nodes.add(new RaftGroupService("peers", self, options, server(self)).start());
+      BoltRpcServer server = server(self);
+      nodes.add(new RaftGroupService("peers", self, options, server).start());
+      started.accept(nodes.getLast(), server);
     }
     leader = nodes.getFirst();
   }
@@ -85,9 +94,17 @@ final class JRaftNodes implements Nodes {
     return found.isPresent();
   }
 
+  Endpoint leaderAddress() {
+    return leader.getNodeId().getPeerId().getEndpoint();
+  }
+
   @Override
   public void add(long amount, Response response) {
-    leader.apply(new Task(ByteBuffer.wrap(Counter.encode(amount)), new Reply(response)));
+    add(leader, amount, response);
+  }
+
+  static void add(Node node, long amount, Response response) {
+    node.apply(new Task(ByteBuffer.wrap(Counter.encode(amount)), new Reply(response)));
   }
 
   @Override

@@ -6,12 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
+import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -43,6 +45,7 @@ final class RatisNodes implements Nodes {
   /// index past entries that were written after the sync began.
   private static final Map<String, String> TUNING =
       Map.of(
+          "raft.client.async.outstanding-requests.max", "10000",
           "raft.server.log.appender.wait-time.min", "0ms",
           "raft.server.log.log-metadata.enabled", "false",
           "raft.server.log.append-entries.compose.enabled", "false",
@@ -70,6 +73,7 @@ final class RatisNodes implements Nodes {
   private final List<Counter> counters = Counter.forEachNode();
   private final List<RaftServer.Division> nodes = new ArrayList<>();
   private final ClientId client = ClientId.randomId();
+  private final RaftGroup group;
   private RaftServer.Division leader;
   private long calls;
 
@@ -80,7 +84,7 @@ final class RatisNodes implements Nodes {
       String address = Loopback.address(ports.get(i));
       peers.add(RaftPeer.newBuilder().setId("node-" + i).setAddress(address).build());
     }
-    RaftGroup group = RaftGroup.valueOf(RaftGroupId.randomId(), peers);
+    group = RaftGroup.valueOf(RaftGroupId.randomId(), peers);
     for (int i = 0; i < COUNT; i++) {
       RaftProperties properties = properties(ports.get(i), data.resolve("node-" + i));
       // Only the last node to start runs for leader: a split vote would not be retried for hours.
@@ -101,20 +105,34 @@ final class RatisNodes implements Nodes {
     leader = nodes.getFirst();
   }
 
-  private static RaftProperties properties(int port, Path directory) {
+  /// A remote client, which starts with the node that runs for leader.
+  RaftClient newClient() {
+    return RaftClient.newBuilder()
+        .setRaftGroup(group)
+        .setLeaderId(nodes.getLast().getId())
+        .setProperties(sharedProperties())
+        .build();
+  }
+
+  private static RaftProperties sharedProperties() {
     RaftProperties properties = new RaftProperties();
     TIMEOUTS.forEach(properties::set);
     TUNING.forEach(properties::set);
     System.getProperties().stringPropertyNames().stream()
         .filter(name -> name.startsWith("raft."))
         .forEach(name -> properties.set(name, System.getProperty(name)));
+    return properties;
+  }
+
+  private static RaftProperties properties(int port, Path directory) {
+    RaftProperties properties = sharedProperties();
     GrpcConfigKeys.Server.setHost(properties, Loopback.HOST);
     GrpcConfigKeys.Server.setPort(properties, port);
     RaftServerConfigKeys.setStorageDir(properties, List.of(directory.toFile()));
     return properties;
   }
 
-  private static Message message(long number) {
+  static Message message(long number) {
     return Message.valueOf(UnsafeByteOperations.unsafeWrap(Counter.encode(number)));
   }
 
@@ -138,20 +156,21 @@ final class RatisNodes implements Nodes {
             .build();
     // RaftServer's method of this name calls the same code, but on a pool thread that the caller
     // waits for. That would cost two thread switches per command.
+    expect(((RaftClientAsynchronousProtocol) leader).submitClientRequestAsync(request), response);
+  }
+
+  static void expect(CompletableFuture<RaftClientReply> command, Response response) {
     var _ =
-        ((RaftClientAsynchronousProtocol) leader)
-            .submitClientRequestAsync(request)
-            .whenComplete(
-                (reply, failure) -> {
-                  if (failure != null) {
-                    response.failed(failure);
-                  } else if (reply.isSuccess()) {
-                    response.succeeded(
-                        Counter.decode(reply.getMessage().getContent().toByteArray()));
-                  } else {
-                    response.failed(reply);
-                  }
-                });
+        command.whenComplete(
+            (reply, failure) -> {
+              if (failure != null) {
+                response.failed(failure);
+              } else if (reply.isSuccess()) {
+                response.succeeded(Counter.decode(reply.getMessage().getContent().toByteArray()));
+              } else {
+                response.failed(reply);
+              }
+            });
   }
 
   @Override

@@ -11,11 +11,15 @@ public enum Side {
   RATIS,
   MICRORAFT_SQLITE,
   OURS_MEMORY,
-  MICRORAFT;
+  MICRORAFT,
+  OURS_REMOTE,
+  JRAFT_REMOTE,
+  RATIS_REMOTE,
+  BASELINE;
 
-  /// Whether the engine is d-engine.
+  /// Whether the engine is this build of d-engine.
   public boolean isOurs() {
-    return this == OURS || this == OURS_MEMORY;
+    return this == OURS || this == OURS_MEMORY || this == OURS_REMOTE;
   }
 
   /// The name in flags and tables.

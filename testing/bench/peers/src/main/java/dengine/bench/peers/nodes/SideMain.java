@@ -30,7 +30,7 @@ public final class SideMain {
 
   private static Nodes start(Side side, Path data, Path buffers) throws Exception {
     return switch (side) {
-      case OURS -> DengineNodes.durable(data);
+      case OURS, BASELINE -> DengineNodes.durable(data);
       case OURS_MEMORY -> DengineNodes.withoutSyncsAndSockets(data);
       case JRAFT -> new JRaftNodes(data);
       case JGROUPS -> new JGroupsNodes(data);
@@ -38,6 +38,9 @@ public final class SideMain {
       case RATIS -> new RatisNodes(data);
       case MICRORAFT -> MicroRaftNodes.inMemory();
       case MICRORAFT_SQLITE -> MicroRaftNodes.onSqlite(data);
+      case OURS_REMOTE -> new DengineRemote(data);
+      case JRAFT_REMOTE -> new JRaftRemote(data);
+      case RATIS_REMOTE -> new RatisRemote(data);
     };
   }
 

@@ -1,0 +1,76 @@
+package dengine.bench.peers.nodes;
+
+import dengine.api.ReadPolicy;
+import dengine.api.service.Command;
+import dengine.api.service.Query;
+import dengine.client.ReplicaClient;
+import dengine.embedded.ServiceReplica;
+import dengine.machine.Service;
+import dengine.server.config.ServerConfig;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.StringJoiner;
+
+/// A [Service] with default settings, and one [ReplicaClient] that calls it over a socket. Commands
+/// and results are JSON, and every command is deduplicated.
+final class DengineRemote implements Nodes {
+
+  record Add(long amount) implements Command<Long> {}
+
+  record Value() implements Query<Long> {}
+
+  /// A service's state consists of plain fields, so it cannot be a [Counter].
+  static final class Total {
+    long value;
+  }
+
+  private static final Service<Total, Void> SERVICE =
+      Service.of("counter", Total::new)
+          .command(Add.class, (total, add, _) -> total.value += add.amount())
+          .query(Value.class, (total, _) -> total.value);
+
+  private final List<ServiceReplica<Total, Void>> replicas = new ArrayList<>();
+  private final ReplicaClient<Void> client;
+
+  DengineRemote(Path data) {
+    List<String> addresses = Loopback.freeTcpPorts(COUNT).stream().map(Loopback::address).toList();
+    StringJoiner members = new StringJoiner(",");
+    for (int id = 1; id <= COUNT; id++) {
+      members.add(id + "=" + addresses.get(id - 1));
+    }
+    for (int id = 1; id <= COUNT; id++) {
+      ServerConfig config =
+          ServerConfig.builder()
+              .forReplica()
+              .set("cluster.node_id", Integer.toString(id))
+              .set("cluster.initial_cluster", members.toString())
+              .set("cluster.listen_address", addresses.get(id - 1))
+              .set("cluster.db_root_dir", data.resolve("node-" + id).toString())
+              .set("cluster.serve_clients", "true")
+              .build();
+      replicas.add(ServiceReplica.start(config, SERVICE));
+    }
+    client = ReplicaClient.connect(String.join(",", addresses));
+  }
+
+  /// The client finds the leader automatically.
+  @Override
+  public boolean findLeader() {
+    return replicas.stream().anyMatch(ServiceReplica::isLeader);
+  }
+
+  @Override
+  public void add(long amount, Response response) {
+    response.expect(client.submitAsync(new Add(amount)), Long::longValue);
+  }
+
+  @Override
+  public List<Counter> counters() {
+    List<Counter> counters = Counter.forEachNode();
+    for (int i = 0; i < COUNT; i++) {
+      counters.get(i).restore(replicas.get(i).query(new Value(), ReadPolicy.EVENTUAL));
+    }
+    return counters;
+  }
+}
