@@ -33,7 +33,7 @@ import picocli.CommandLine.TypeConversionException;
       "Compares a counter on Replica with the same counter on other Java Raft engines.",
       "Each side is three nodes in one process and receives asynchronous increments. The sides "
           + "take turns, and the others are suspended meanwhile. The run fails if a counter "
-          + "does not match the acknowledged commands. The defaults take about 12 minutes "
+          + "does not match the acknowledged commands. The defaults take about 15 minutes "
           + "and several gigabytes of disk."
     },
     footer = {
