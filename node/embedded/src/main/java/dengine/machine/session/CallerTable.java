@@ -3,7 +3,6 @@ package dengine.machine.session;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -42,15 +41,21 @@ public final class CallerTable {
     }
   }
 
-  private record Key(long caller, long number) {}
+  private record Key(long caller, long number) implements Comparable<Key> {
+    @Override
+    public int compareTo(Key other) {
+      return caller == other.caller
+          ? Long.compare(number, other.number)
+          : Long.compare(caller, other.caller);
+    }
+  }
 
   private final SessionTable sessions;
 
   /// Oldest first.
   private final LinkedHashMap<Key, byte[]> results = new LinkedHashMap<>();
 
-  private final TreeSet<Key> byCaller =
-      new TreeSet<>(Comparator.comparingLong(Key::caller).thenComparingLong(Key::number));
+  private final TreeSet<Key> byCaller = new TreeSet<>();
   private long resultBytes;
 
   /// @param maxCallers [#MAX_CALLERS], or fewer in a test

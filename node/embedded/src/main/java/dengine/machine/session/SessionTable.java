@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /// Records which commands of each submitting process have been applied. This is replicated state,
 /// owned by the thread that applies.
@@ -57,6 +58,9 @@ final class SessionTable {
   /// The ids of the sessions, least recently used first.
   private final LinkedHashSet<Long> recency = new LinkedHashSet<>();
 
+  /// The last session in [#recency], if known. Consecutive commands often share it.
+  private @Nullable Session newest;
+
   /// The last index at which any evicted session was used.
   private long evictedUpTo;
 
@@ -65,6 +69,7 @@ final class SessionTable {
   }
 
   /// Decides about the command at this index, and records it.
+  @SuppressWarnings("ReferenceEquality")
   Verdict admit(Envelope command, long index) {
     Session session = sessions.get(command.session());
     if (command.since() < (session == null ? evictedUpTo : session.horizon)) {
@@ -76,7 +81,10 @@ final class SessionTable {
       sessions.put(command.session(), session);
     }
     session.lastUsed = index;
-    recency.addLast(command.session());
+    if (session != newest) {
+      newest = session;
+      recency.addLast(command.session());
+    }
     return session.add(command.number(), command.oldestPending())
         ? Verdict.FIRST
         : Verdict.DUPLICATE;
@@ -94,6 +102,7 @@ final class SessionTable {
 
   void clear() {
     recency.clear();
+    newest = null;
     sessions.clear();
     evictedUpTo = 0;
   }
