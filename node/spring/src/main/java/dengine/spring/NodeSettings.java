@@ -175,7 +175,8 @@ final class NodeSettings {
       throw invalid(
           PREFIX + "directory",
           "",
-          "the application has a Service or SimpleStateMachine bean, whose replica needs a data directory");
+          "the application has a Service or SimpleStateMachine bean, whose replica needs a data"
+              + " directory");
     }
   }
 

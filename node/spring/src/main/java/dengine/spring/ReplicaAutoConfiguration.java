@@ -71,7 +71,7 @@ final class ReplicaAutoConfiguration {
     if (beans.getBeanNamesForType(SimpleStateMachine.class, true, false).length > 0) {
       throw new IllegalStateException(
           "The application has a Service bean and a SimpleStateMachine bean, but the properties"
-              + " describe one node. Keep one of them, or define the ServiceReplica bean yourself.");
+              + " describe one node. Keep one, or define the ServiceReplica bean yourself.");
     }
     if (beans.getBeanNamesForType(Client.class, true, false).length == 0) {
       rejectLockProperties(Binder.get(environment));

@@ -52,7 +52,8 @@ public final class ServiceTypes<S, E> {
   public ServiceTypes(ServiceParts<S, E, Context<E>> parts) {
     this.parts = parts;
     this.log = new FailureLog(MachineName.requireValid(parts.name));
-    if (parts.factory.get() == parts.factory.get()) {
+    S first = parts.factory.get();
+    if (parts.factory.get() == first) {
       throw new IllegalArgumentException(
           "the factory of the service \"" + parts.name + "\" must create a new state each time");
     }

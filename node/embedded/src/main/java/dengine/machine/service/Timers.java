@@ -6,6 +6,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +42,7 @@ final class Timers {
     }
   }
 
-  private TreeSet<Timer> queueOf(Timer timer) {
+  private Set<Timer> queueOf(Timer timer) {
     return timer.byWallClock ? inWallTime : inClusterTime;
   }
 
