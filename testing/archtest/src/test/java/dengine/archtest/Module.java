@@ -41,7 +41,7 @@ enum Module {
       MACHINE, CHAOS, TESTKIT, SERVER, EMBEDDED, GRPC, CLIENT, ENGINE, RAFT, API, KV, PROTO,
       STORAGE),
   // The engine's state machine and storage interfaces are public: examples show them.
-  EXAMPLES(MACHINE, ROCKSDB, EMBEDDED, CLIENT, ENGINE, RAFT, API);
+  EXAMPLES(CONFIG, MACHINE, ROCKSDB, EMBEDDED, CLIENT, ENGINE, RAFT, API);
 
   @SuppressWarnings("ImmutableEnumChecker") // from Set.of, never changed
   private final Set<Module> uses;
