@@ -13,7 +13,6 @@ import dengine.grpc.peer.PeerSecurity;
 import dengine.operations.OrdinalStart;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
-import dengine.server.config.MemberPattern;
 import dengine.server.config.ServerConfig;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
@@ -41,7 +40,7 @@ final class ClusterJoin {
   private final StorageOptions options;
   private final ServerConfig settings;
 
-  /// Null unless the node is an initial member of a [MemberPattern].
+  /// Null unless the node is an initial member of a `MemberPattern`.
   private final @Nullable OrdinalStart ordinal;
 
   /// @param machine the name of the node's state machine, which the cluster to join must run too

@@ -1,7 +1,6 @@
 package dengine.embedded;
 
 import dengine.api.Admin;
-import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
 import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
@@ -206,7 +205,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
     return (number, json) -> action.run(new Event<>(number, decoder.decode(json)));
   }
 
-  /// {@inheritDoc} A service has no users, so [Admin#auth] throws an [InvalidRequestException].
+  /// {@inheritDoc} A service has no users, so [Admin#auth] throws an `InvalidRequestException`.
   @Override
   public Admin admin() {
     return replica.admin();

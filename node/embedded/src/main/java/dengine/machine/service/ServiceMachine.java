@@ -8,7 +8,6 @@ import dengine.machine.Context;
 import dengine.machine.SimpleStateMachine;
 import dengine.machine.session.CallerTable;
 import dengine.machine.typed.TimedMachine;
-import dengine.machine.typed.TypedAdapter;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -22,7 +21,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The replicated state of a service: the application's state, the timers, the event feed and the
-/// remote callers. A [TypedAdapter] runs it.
+/// remote callers. A `TypedAdapter` runs it.
 ///
 /// Besides the state, the nodes compare a running hash of what each command and timer did: whether
 /// it threw, and which timers and events it produced. That finds a node on which the application's

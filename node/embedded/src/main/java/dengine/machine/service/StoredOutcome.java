@@ -1,11 +1,10 @@
 package dengine.machine.service;
 
-import dengine.machine.session.CallerTable;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// The format in which the [CallerTable] keeps an outcome: `kind:1`, and then JSON or a message.
+/// The format in which the `CallerTable` keeps an outcome: `kind:1`, and then JSON or a message.
 final class StoredOutcome {
   private static final byte ENCODED = 1;
   private static final byte REJECTED = 2;

@@ -1,10 +1,9 @@
 package dengine.machine.typed;
 
 import dengine.engine.spi.StateMachine;
-import dengine.machine.SimpleStateMachine;
 import java.io.IOException;
 
-/// A [SimpleStateMachine] that also changes when time passes. [TypedAdapter] makes these calls.
+/// A `SimpleStateMachine` that also changes when time passes. [TypedAdapter] makes these calls.
 public interface TimedMachine {
 
   /// Called for every entry, before its command if it has one. An exception stops the node.
@@ -16,7 +15,7 @@ public interface TimedMachine {
   /// See [StateMachine#nextDeadline]. Any thread.
   long nextDeadline();
 
-  /// Whether [#view] is used in place of [SimpleStateMachine#save].
+  /// Whether [#view] is used in place of `SimpleStateMachine.save`.
   boolean hasView();
 
   /// Captures the state for a snapshot that is written in the background.

@@ -1,7 +1,5 @@
 package dengine.api.service;
 
-import dengine.api.ClosedException;
-import dengine.api.CompactedException;
 import java.util.concurrent.CompletableFuture;
 
 /// The delivery of a service's events to one listener. Thread-safe.
@@ -12,8 +10,8 @@ public interface Subscription extends AutoCloseable {
   long position();
 
   /// Completes normally after [#close]. Otherwise it fails with the exception that the listener
-  /// threw, with a [CompactedException] if the feed no longer has the next event, or with a
-  /// [ClosedException] if the client or node has stopped.
+  /// threw, with a `CompactedException` if the feed no longer has the next event, or with a
+  /// `ClosedException` if the client or node has stopped.
   CompletableFuture<Void> ended();
 
   /// Ends the subscription. The listener may still be processing one event.
