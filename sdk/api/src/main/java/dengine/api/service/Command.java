@@ -11,5 +11,5 @@ import org.jspecify.annotations.Nullable;
 /// The names of the record and its components are stored in the log, so do not rename them.
 ///
 /// @param <R> the type of the result, or `Void`
-@SuppressWarnings("UnusedTypeParameter") // it gives `submit` its type, and the result its format
+@SuppressWarnings({"UnusedTypeParameter", "exports"}) // `R` gives the result its type and format
 public interface Command<R extends @Nullable Object> {}

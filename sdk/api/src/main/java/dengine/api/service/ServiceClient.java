@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// `ReplicaClient` over the network. Calls wait for a leader until their deadline. Thread-safe.
 ///
 /// @param <E> the type of the service's events
+@SuppressWarnings("exports") // a module that uses this does not need JSpecify to compile
 public interface ServiceClient<E> extends AutoCloseable {
 
   /// Applies a command exactly once, and returns its result. The command is retried through leader

@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 /// Thrown when a service has a bug: it threw something other than a [CommandRejectedException], or
 /// returned a result that cannot be sent. The node's log has the details. Changes that a command
 /// had already made to the state remain.
+@SuppressWarnings("exports") // a module that uses this does not need JSpecify to compile
 public final class ServiceFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
