@@ -135,7 +135,7 @@ final class NodeSetup {
     EngineShutdown shutdown = null;
     try {
       String machine = contents.prepare();
-      operations.open();
+      operations.open(this::warn);
       var cluster = new ClusterJoin(config, machine, storage, storageOptions, settings);
       EngineConfig located = cluster.locate(random, asksToJoin);
       var identity = new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());

@@ -23,6 +23,7 @@ import dengine.operations.http.HttpEndpoints;
 import dengine.operations.http.HttpReply;
 import dengine.server.config.ClusterMember;
 import dengine.server.config.ServerConfig;
+import dengine.tls.NodeCertificates;
 import dengine.tls.NodeTls;
 import java.io.UncheckedIOException;
 import java.util.Deque;
@@ -32,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -93,18 +95,28 @@ public final class Operations {
   /// Opens the audit file and the HTTP port. The probes report that the node is starting, which may
   /// take long if it joins a cluster.
   ///
-  /// @throws UncheckedIOException if either cannot be opened
-  public void open() {
+  /// @param warn told if an embedded node cannot open the port. It runs without one then, because
+  ///     released programs may share their settings with a server
+  /// @throws UncheckedIOException if the audit file or a server's port cannot be opened
+  public void open(Consumer<String> warn) {
     settings.auditFile().ifPresent(file -> afterNode.push(AuditFile.open(file)));
-    if (settings.httpAddress().isPresent()) {
-      http =
-          HttpEndpoints.listen(
-              settings.httpAddress().get(), security().certificates().orElse(null));
-      afterNode.push(http);
-      HealthProbes.serveWhileStarting(http);
+    if (settings.httpAddress().isEmpty()) {
+      return;
+    }
+    NodeCertificates certificates = security().certificates().orElse(null);
+    try {
+      http = HttpEndpoints.listen(settings.httpAddress().get(), certificates);
+    } catch (UncheckedIOException failure) {
       if (isServer) {
-        http.serve("/health", unused -> HealthProbes.STARTING);
+        throw failure;
       }
+      warn.accept("the node runs without probes, metrics and console: " + failure.getMessage());
+      return;
+    }
+    afterNode.push(http);
+    HealthProbes.serveWhileStarting(http);
+    if (isServer) {
+      http.serve("/health", unused -> HealthProbes.STARTING);
     }
   }
 

@@ -38,6 +38,8 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -252,6 +254,26 @@ final class EmbeddedOperationsTest {
 
     assertThatThrownBy(() -> get("/livez")).isInstanceOf(ConnectException.class);
     kind.start(config).close();
+  }
+
+  /// Released programs may share a file with a server, because their node ignored the setting.
+  @ParameterizedTest
+  @EnumSource(names = "SERVER", mode = EnumSource.Mode.EXCLUDE)
+  void anEmbeddedNodeStartsWithoutAnHttpPortThatIsInUse(NodeKind kind) throws Exception {
+    int port = HostPort.parse(httpAddress).port();
+    List<String> logged = new CopyOnWriteArrayList<>();
+    Logger logger = Logger.getLogger(EmbeddedNode.class.getName());
+    logger.setFilter(line -> logged.add(line.getMessage()));
+
+    try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
+        Running running = kind.start(withHttp().build())) {
+      running.node().waitReady(LONG);
+
+      assertThat(running.node().httpAddress()).isEmpty();
+      assertThat(logged).anyMatch(line -> line.contains("cannot listen on " + httpAddress));
+    } finally {
+      logger.setFilter(null);
+    }
   }
 
   private ServerConfigBuilder plain() {

@@ -2,7 +2,6 @@ package dengine.spring;
 
 import static dengine.spring.DEngineProperties.invalid;
 import static dengine.spring.NodeSettings.DIRECTORY;
-import static dengine.spring.NodeSettings.HTTP_ADDRESS;
 import static dengine.spring.NodeSettings.JOIN;
 import static dengine.spring.NodeSettings.LISTEN_ADDRESS;
 import static dengine.spring.NodeSettings.PATTERN;
@@ -22,7 +21,6 @@ import dengine.tls.TlsFileException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
@@ -114,10 +112,8 @@ final class EngineProperties {
 
   /// The setting of the port or file that could not be opened.
   private static String causeOf(UncheckedIOException failure) {
-    return Stream.of(HTTP_ADDRESS, "security.audit_file")
-        .filter(String.valueOf(failure.getMessage())::contains)
-        .findFirst()
-        .orElse(LISTEN_ADDRESS);
+    String auditFile = "security.audit_file";
+    return String.valueOf(failure.getMessage()).contains(auditFile) ? auditFile : LISTEN_ADDRESS;
   }
 
   private MemoryBudget memory() {

@@ -424,13 +424,12 @@ class SettingPropertiesTest {
   }
 
   @Test
-  void anHttpPortInUseIsNamed() throws IOException {
+  void aNodeStartsWithoutAnHttpPortThatIsInUse() throws IOException {
     try (ServerSocket used = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-      fails(
+      started(
           application(
               "address=127.0.0.1:0", "monitoring.http-address=127.0.0.1:" + used.getLocalPort()),
-          "Property dengine.embedded.monitoring.http-address with",
-          "cannot listen");
+          node -> assertThat(node.httpAddress()).isEmpty());
     }
   }
 
