@@ -25,8 +25,6 @@ final class JsonInput {
 
   private record Earlier(Object value, Object kind) {}
 
-  final Members.Source members = new Members.Source();
-
   private final Dialect dialect;
   private final @Nullable Reader source;
   private final char[] buffer;

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// Gets and sets the fields of one class, whose package may be open to Gson only.
@@ -33,6 +34,8 @@ final class Members {
     HIDDEN
   }
 
+  private static final @Nullable Object[] NO_VALUES = {};
+
   private static final TypeAdapterFactory PASS_THROUGH =
       new TypeAdapterFactory() {
         @Override
@@ -45,6 +48,11 @@ final class Members {
   private final List<String> names;
   private final Map<String, Integer> indexes = new HashMap<>();
   private final TypeAdapter<Object> adapter;
+
+  // Reused, because their superclasses allocate 2.5 KB of buffers. A caller that finds none, since
+  // another thread has it, creates its own.
+  private final AtomicReference<@Nullable Sink> idleSink = new AtomicReference<>();
+  private final AtomicReference<@Nullable Source> idleSource = new AtomicReference<>();
 
   /// @param names for each field, its name and then its alternate names
   Members(Gson gson, Type type, List<List<String>> names) {
@@ -80,37 +88,49 @@ final class Members {
   }
 
   /// The values of the fields. Gson skips a field that refers to its owner, so that one is absent.
-  @Nullable Object[] get(Object owner, Sink sink) throws JsonException {
-    sink.indexes = indexes;
-    sink.values = absent();
+  @Nullable Object[] get(Object owner) throws JsonException {
+    Sink sink = idleSink.getAndSet(null);
+    if (sink == null) {
+      sink = new Sink(indexes);
+    }
+    @Nullable Object[] values = absent();
+    sink.values = values;
     try {
       adapter.write(sink, owner);
-      return sink.values;
     } catch (IOException | RuntimeException failure) {
       throw failed("cannot get the fields of ", failure);
     }
+    sink.values = NO_VALUES;
+    idleSink.lazySet(sink);
+    return values;
   }
 
-  Object create(@Nullable Object[] values, Source source) throws JsonException {
-    return read(adapter, values, source);
+  Object create(@Nullable Object[] values) throws JsonException {
+    return read(adapter, values);
   }
 
   /// Sets the fields of an existing object. This is slow, and meant for once per snapshot.
-  Object set(Object owner, @Nullable Object[] values, Source source) throws JsonException {
+  Object set(Object owner, @Nullable Object[] values) throws JsonException {
     InstanceCreator<Object> existing = unused -> owner;
-    return read(builtIn(gson().registerTypeAdapter(type, existing).create(), type), values, source);
+    return read(builtIn(gson().registerTypeAdapter(type, existing).create(), type), values);
   }
 
-  private Object read(TypeAdapter<Object> reader, @Nullable Object[] values, Source source)
-      throws JsonException {
-    source.names = names;
+  private Object read(TypeAdapter<Object> reader, @Nullable Object[] values) throws JsonException {
+    Source source = idleSource.getAndSet(null);
+    if (source == null) {
+      source = new Source(names);
+    }
     source.values = values;
     source.index = 0;
+    Object created;
     try {
-      return reader.read(source);
+      created = reader.read(source);
     } catch (IOException | RuntimeException failure) {
       throw failed("cannot create ", failure);
     }
+    source.values = NO_VALUES;
+    idleSource.lazySet(source);
+    return created;
   }
 
   /// Gson wraps the exception of a constructor or an accessor, and adds all the arguments.
@@ -133,13 +153,14 @@ final class Members {
   }
 
   /// Receives the fields of one object at a time.
-  static final class Sink extends JsonWriter {
-    private Map<String, Integer> indexes = Map.of();
-    private @Nullable Object[] values = {};
+  private static final class Sink extends JsonWriter {
+    private final Map<String, Integer> indexes;
+    private @Nullable Object[] values = NO_VALUES;
     private int index;
 
-    Sink() {
+    Sink(Map<String, Integer> indexes) {
       super(Writer.nullWriter());
+      this.indexes = indexes;
     }
 
     @Override
@@ -170,13 +191,14 @@ final class Members {
   }
 
   /// Supplies the fields of one object at a time.
-  static final class Source extends JsonReader {
-    private List<String> names = List.of();
-    private @Nullable Object[] values = {};
+  private static final class Source extends JsonReader {
+    private final List<String> names;
+    private @Nullable Object[] values = NO_VALUES;
     private int index;
 
-    Source() {
+    Source(List<String> names) {
       super(Reader.nullReader());
+      this.names = names;
     }
 
     @Override

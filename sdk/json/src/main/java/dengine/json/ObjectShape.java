@@ -29,7 +29,7 @@ final class ObjectShape implements Shape {
 
   /// The shape of a whole state, whose collections are restored into those of `initial`.
   ObjectShape asRoot(Object initial) throws JsonException {
-    @Nullable Object[] values = access.get(initial, new Members.Sink());
+    @Nullable Object[] values = access.get(initial);
     List<Member> refilled = new ArrayList<>();
     for (Member member : members) {
       Object value = values[refilled.size()];
@@ -69,13 +69,13 @@ final class ObjectShape implements Shape {
         values[i] = optional.ofNull();
       }
     }
-    return access.create(values, in.members);
+    return access.create(values);
   }
 
   /// Reads a whole state. The collections are filled after the other fields are set.
   Object readInto(Object initial, JsonInput in) throws IOException {
     @Nullable Object[] values = readFields(in);
-    @Nullable Object[] initialValues = access.get(initial, new Members.Sink());
+    @Nullable Object[] initialValues = access.get(initial);
     @Nullable Object[] contents = values.clone();
     for (int i = 0; i < values.length; i++) {
       if (values[i] instanceof ContainerShape.Contents || values[i] == Members.Mark.ABSENT) {
@@ -83,7 +83,7 @@ final class ObjectShape implements Shape {
       }
     }
     if (!isRecord) {
-      access.set(initial, values, in.members);
+      access.set(initial, values);
     }
     for (int pass = 0; pass <= LAST_PASS; pass++) {
       for (int i = 0; i < values.length; i++) {
@@ -95,7 +95,7 @@ final class ObjectShape implements Shape {
         }
       }
     }
-    return isRecord ? access.create(values, in.members) : initial;
+    return isRecord ? access.create(values) : initial;
   }
 
   @Override
@@ -135,7 +135,7 @@ final class ObjectShape implements Shape {
     if (!isRecord && !members.isEmpty()) {
       visit.mutable(value);
     }
-    @Nullable Object[] values = access.get(value, visit.members);
+    @Nullable Object[] values = access.get(value);
     for (int i = 0; i < values.length; i++) {
       if (values[i] == Members.Mark.ABSENT) {
         throw Visit.shared(value).in(members.get(i).location());

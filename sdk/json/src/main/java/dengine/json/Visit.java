@@ -15,8 +15,6 @@ final class Visit {
   /// Stands for a mutable object that is being visited, or that may not be shared.
   private static final Earlier EXCLUSIVE = new Earlier(new Object(), 0, 0);
 
-  final Members.Sink members = new Members.Sink();
-
   private final int maxDepth;
   private final @Nullable Map<Object, Earlier> seen;
   private long mutables;
