@@ -3,10 +3,12 @@ package dengine.machine.session;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeSet;
 
 /// Deduplicates the commands of a service's remote callers. Such a caller does not apply the log,
 /// so it can learn the result of an earlier copy only from here. This is replicated state, owned by
@@ -41,21 +43,16 @@ public final class CallerTable {
     }
   }
 
-  private record Key(long caller, long number) implements Comparable<Key> {
-    @Override
-    public int compareTo(Key other) {
-      return caller == other.caller
-          ? Long.compare(number, other.number)
-          : Long.compare(caller, other.caller);
-    }
-  }
+  private record Key(long caller, long number) {}
 
   private final SessionTable sessions;
 
   /// Oldest first.
   private final LinkedHashMap<Key, byte[]> results = new LinkedHashMap<>();
 
-  private final TreeSet<Key> byCaller = new TreeSet<>();
+  /// The keys of each caller that has results, in the same order.
+  private final Map<Long, ArrayDeque<Key>> byCaller = new HashMap<>();
+
   private long resultBytes;
 
   /// @param maxCallers [#MAX_CALLERS], or fewer in a test
@@ -63,14 +60,13 @@ public final class CallerTable {
     this.sessions = new SessionTable(maxCallers);
   }
 
-  /// Decides about the command at this index, and drops the results that it confirms.
+  /// Decides about the command at this index, and drops the results that it confirms. One that was
+  /// applied out of order stays until the earlier results of its caller are confirmed too.
   public Verdict admit(Ticket ticket, long index) {
     long caller = ticket.caller();
-    Key pending = new Key(caller, ticket.oldestPending());
-    for (Key key = byCaller.lower(pending);
-        key != null && key.caller == caller;
-        key = byCaller.lower(pending)) {
-      drop(key);
+    ArrayDeque<Key> kept = byCaller.get(caller);
+    while (kept != null && !kept.isEmpty() && kept.getFirst().number < ticket.oldestPending()) {
+      dropOldest(kept);
     }
     return sessions.admit(
         new Envelope(0, 1, caller, ticket.number(), ticket.oldestPending(), ticket.since()), index);
@@ -80,22 +76,23 @@ public final class CallerTable {
   public void keep(Ticket ticket, byte[] result) {
     keep(new Key(ticket.caller(), ticket.number()), result);
     while (resultBytes > MAX_RESULT_BYTES) {
-      drop(results.firstEntry().getKey());
+      dropOldest(Objects.requireNonNull(byCaller.get(results.firstEntry().getKey().caller)));
     }
   }
 
   private void keep(Key key, byte[] result) {
-    drop(key);
-    results.put(key, result);
-    byCaller.add(key);
-    resultBytes += result.length + OVERHEAD_BYTES;
+    byte[] replaced = results.put(key, result);
+    if (replaced == null) {
+      byCaller.computeIfAbsent(key.caller, unused -> new ArrayDeque<>(1)).add(key);
+    }
+    resultBytes += result.length + (replaced == null ? OVERHEAD_BYTES : -replaced.length);
   }
 
-  private void drop(Key key) {
-    byte[] result = results.remove(key);
-    if (result != null) {
-      byCaller.remove(key);
-      resultBytes -= result.length + OVERHEAD_BYTES;
+  private void dropOldest(ArrayDeque<Key> ofCaller) {
+    Key key = ofCaller.remove();
+    resultBytes -= Objects.requireNonNull(results.remove(key)).length + OVERHEAD_BYTES;
+    if (ofCaller.isEmpty()) {
+      byCaller.remove(key.caller);
     }
   }
 
