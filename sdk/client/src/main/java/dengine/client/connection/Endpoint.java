@@ -6,14 +6,13 @@ import dengine.client.ClientLoop;
 import dengine.proto.v1.Reply;
 import dengine.proto.v1.SessionResponse;
 import dengine.proto.v1.Welcome;
-import io.netty.util.collection.LongObjectHashMap;
-import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -44,7 +43,11 @@ final class Endpoint {
   private final ClientLoop loop;
   private final CallDispatcher owner;
   private final Deque<PendingCall<?>> outgoing = new ArrayDeque<>();
-  private final LongObjectMap<PendingCall<?>> inFlight = new LongObjectHashMap<>();
+
+  /// In the order in which they were sent. Netty's map for primitive keys would not do: with
+  /// consecutive keys, each removal scans all later entries.
+  private final Map<Long, PendingCall<?>> inFlight = new LinkedHashMap<>();
+
   private @Nullable SessionStream session;
   private volatile @Nullable SessionStream lastSession;
   private @Nullable Future<?> retry;
@@ -360,8 +363,6 @@ final class Endpoint {
         taken.add(call);
       }
     }
-    // In the order they were sent, not the map's.
-    taken.sort(Comparator.comparingLong(call -> call.id));
     return taken;
   }
 
