@@ -56,6 +56,8 @@ final class ServiceSimulationTest {
             "timer for a delay fired",
             "timer for a time of day fired",
             "timer replaced or cancelled",
+            "timers full",
+            "overloaded",
             "JUMP_CLOCK",
             "resumed on a node that is behind",
             "snapshot received",

@@ -42,16 +42,21 @@ final class Reminders {
     long total;
   }
 
+  /// The name in a [Decline] that takes a long time.
+  static final String SLOW = "slow";
+
   private final int node;
   private final boolean isNew;
   private final ServiceBug bug;
   private final ServiceHistory history;
+  private final Runnable work;
 
-  Reminders(int node, boolean isNew, ServiceBug bug, ServiceHistory history) {
+  Reminders(int node, boolean isNew, ServiceBug bug, ServiceHistory history, Runnable work) {
     this.node = node;
     this.isNew = isNew;
     this.bug = bug;
     this.history = history;
+    this.work = work;
   }
 
   Service<State, Changed> service() {
@@ -89,6 +94,9 @@ final class Reminders {
         context.scheduleAt(name, Instant.ofEpochMilli(used), new Ring(id, name));
       }
       case Decline decline -> {
+        if (decline.name.equals(SLOW)) {
+          work.run();
+        }
         context.cancel(decline.name);
         context.publish(new Changed(-1, -1));
         report(state, request, context);

@@ -3,6 +3,8 @@ package dengine.testkit.simulation.workload;
 import static dengine.testkit.simulation.scenario.RunParameters.MILLI;
 
 import dengine.api.RateLimitedException;
+import dengine.api.RejectedException;
+import dengine.api.service.CommandRejectedException;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.ServiceReplica;
 import dengine.engine.Node;
@@ -19,6 +21,7 @@ import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.RunParameters;
 import dengine.testkit.simulation.workload.Reminders.Changed;
 import dengine.testkit.simulation.workload.Reminders.Request;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -26,7 +29,7 @@ import java.util.random.RandomGenerator;
 
 /// Runs [Reminders] on real service replicas, with local and remote callers, subscribers, a
 /// consumer and a rolling upgrade. When the faults have ended, it fills the feed behind a stuck
-/// consumer, and measures how late timers fire.
+/// consumer, measures how late timers fire, and overloads a node.
 public final class ServiceWorkload implements SystemUnderTest.Workload {
 
   /// The states are compared by the [ServiceHistory], and by the nodes' own digests.
@@ -50,6 +53,8 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
 
   private static final long MAX_LATENESS_MILLIS = 100;
   private static final int MAX_DELAY_MILLIS = 800;
+  private static final int SLOW_COMMANDS = 300;
+  private static final long SLOW_COMMAND_NANOS = 20 * MILLI;
   private static final long PATIENCE = 60_000 * MILLI;
 
   private final SimulatedCluster cluster;
@@ -57,6 +62,7 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
   private final RandomGenerator random;
   private final ServiceBug bug;
   private final ServiceMachine.Capacities capacities;
+  private final long maxTimerBytes;
   private final ServiceHistory history;
   private final FeedReaders readers;
   private final RollingUpgrade upgrade;
@@ -74,6 +80,7 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
     this.capacities =
         new ServiceMachine.Capacities(
             1 + random.nextInt(4), 800 + random.nextInt(2500), 1 + random.nextInt(3));
+    this.maxTimerBytes = random.nextInt(3) == 0 ? 1000 : Long.MAX_VALUE;
     this.history = new ServiceHistory(cluster);
     this.readers = new FeedReaders(cluster, history, bug, capacities.feedBytes());
     this.upgrade = new RollingUpgrade(cluster);
@@ -95,10 +102,11 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
             .withSnapshots(parameters.snapshots())
             .withPersistence(parameters.persistence())
             .withDeadline(parameters.deadline());
-    var release = new Reminders(parts.id(), upgrade.isUpgraded(parts.id()), bug, history);
     NodeProcess process = parts.process();
+    Runnable work = () -> process.skip(SLOW_COMMAND_NANOS);
+    var release = new Reminders(parts.id(), upgrade.isUpgraded(parts.id()), bug, history, work);
     var replica =
-        ServiceReplica.builder(config, release.service())
+        ServiceReplica.builder(config, release.service().maxTimerBytes(maxTimerBytes))
             .storage(parts.storage())
             .transport(parts.transport())
             .clock(new WatchedClock(process, history))
@@ -177,6 +185,7 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
                 (result, failure) -> {
                   history.ended(request, result, failure);
                   cluster.coverage().hitIf(isFeedFull(failure), "feed full");
+                  cluster.coverage().hitIf(isLimited(failure, "pending timers"), "timers full");
                   if (failure == null) {
                     outcome.complete(result);
                   } else {
@@ -186,8 +195,11 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
   }
 
   private static boolean isFeedFull(Throwable failure) {
-    return failure instanceof RateLimitedException
-        && failure.getMessage().startsWith("the feed is full");
+    return isLimited(failure, "the feed is full");
+  }
+
+  private static boolean isLimited(Throwable failure, String reason) {
+    return failure instanceof RateLimitedException && failure.getMessage().contains(reason);
   }
 
   @Override
@@ -239,6 +251,7 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
     measureTimers();
     await(readers::subscribersHaveEverything, () -> "a subscriber never gets the last events");
     history.checkDelays();
+    overload();
     cluster.checker().verify();
   }
 
@@ -280,6 +293,28 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
         },
         () -> "no response while the consumer is stuck");
     readers.stick(0);
+  }
+
+  /// Submits more work than fits into the deadline. This comes last, because a command takes its
+  /// time by moving the node's clock forward, which puts the service's time ahead.
+  private void overload() {
+    history.clockShows(history.latestTimeOfDay() + 3 * PATIENCE / MILLI);
+    SimulatedMachine machine = cluster.anyone(random);
+    if (machine.isUp()) {
+      submitSlow(machine, SLOW_COMMANDS / 10); // the node learns how long they take
+      submitSlow(machine, SLOW_COMMANDS);
+    }
+    await(this::isServed, () -> "commands are still rejected after the overload");
+  }
+
+  private void submitSlow(SimulatedMachine machine, int count) {
+    var outcomes = new CompletableFuture<?>[count];
+    Arrays.setAll(
+        outcomes, unused -> submit(machine, new Reminders.Decline(++ids, Reminders.SLOW)));
+    await(CompletableFuture.allOf(outcomes)::isDone, () -> "an overloaded node never responds");
+    boolean firstRan = outcomes[0].exceptionNow() instanceof CommandRejectedException;
+    boolean lastWasHeld = outcomes[count - 1].exceptionNow() instanceof RejectedException;
+    cluster.coverage().hitIf(firstRan && lastWasHeld, "overloaded");
   }
 
   /// The cluster is healthy and idle, so no other entry can make a timer fire.
