@@ -57,7 +57,7 @@ public final class ServiceMachine<S, E>
   private long clusterTime;
   private long history;
 
-  /// The version under which [#history] began. Each version starts anew, so that a difference
+  /// The version under which [#history] began. Each version resets the hash, so that a difference
   /// between two releases ends with the upgrade.
   private int historyVersion = 1;
 

@@ -10,7 +10,7 @@ import java.io.IOException;
 final class TimeOfDay {
   private long now;
 
-  /// The latest wall clock, less the cluster time of its entry.
+  /// The latest wall clock, minus the cluster time of its entry.
   private long offset;
 
   long millis() {
