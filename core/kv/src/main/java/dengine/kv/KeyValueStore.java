@@ -56,9 +56,9 @@ import org.jspecify.annotations.Nullable;
 /// and never make them wait. A read sees everything at one revision, and no read sees an older
 /// revision than a read before it. Requests are not checked here: [Limits] does that.
 ///
-/// **Snapshots.** The view writes, and [#restore] reads, the stream that `docs/disk-formats.md`
-/// describes; it is the same for every store. [#restore] rejects a snapshot that is older than the
-/// state: readers would go back in time.
+/// **Snapshots.** The view writes, and [#restore] reads, the stream that
+/// `docs/internals/disk-formats.md` describes; it is the same for every store. [#restore] rejects a
+/// snapshot that is older than the state: readers would go back in time.
 ///
 /// **Digest.** The [#digest] covers keys, values, revisions, deadlines, leases, sessions, access
 /// rules and compactions, and is the same for every store. Writing a view verifies it against the

@@ -14,7 +14,7 @@ import java.util.zip.CRC32C;
 import org.jetbrains.annotations.ApiStatus;
 
 /// Writes the records of a key-value store as the stream that a snapshot holds; [StateInput] reads
-/// it back. `docs/disk-formats.md` describes the format.
+/// it back. `docs/internals/disk-formats.md` describes the format.
 ///
 /// Not thread-safe. Does not close the underlying stream.
 ///

@@ -2,8 +2,8 @@
 /// needs java.base, nothing else.
 ///
 /// In the comments "§" is a section of the Raft paper (Ongaro and Ousterhout, 2014) and "thesis" is
-/// Ongaro's thesis (2014). Rules such as L2 or D5 are in `docs/safety-rules.md`, each with its
-/// tests.
+/// Ongaro's thesis (2014). Rules such as L2 or D5 are in `docs/internals/safety-rules.md`, each
+/// with its tests.
 @NullMarked
 package dengine.raft;
 

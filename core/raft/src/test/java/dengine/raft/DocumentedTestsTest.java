@@ -16,13 +16,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// `docs/safety-rules.md` names a test for each rule, and the resource `scenarios.md` one for each
-/// scenario, as `module/Class#method`, or they say why there is none. The named tests exist.
+/// `docs/internals/safety-rules.md` names a test for each rule, and the resource `scenarios.md` one
+/// for each scenario, as `module/Class#method`, or they say why there is none. The named tests
+/// exist.
 final class DocumentedTestsTest {
 
   private static final Path ROOT = Path.of(System.getProperty("basedir", "."), "../..");
   private static final List<String> LAYERS = List.of("sdk", "core", "node", "testing", "");
-  private static final String SAFETY_RULES = "docs/safety-rules.md";
+  private static final String SAFETY_RULES = "docs/internals/safety-rules.md";
   private static final String SCENARIOS = "core/raft/src/test/resources/scenarios.md";
   private static final Pattern TEST = Pattern.compile("`(\\w+)/(\\w+)#(\\w+)`");
   private static final Pattern RULE = Pattern.compile("^\\| ([A-Z]\\d+) \\| .* \\| (.*) \\|$");

@@ -23,7 +23,7 @@ import java.util.Optional;
 
 /// Stores a node's data in the files of one directory: `LOCK`, `IDENTITY`, the log's files
 /// `log-….seg`, the snapshots `snapshot-….snap` and their parts `part-…`. Other files are left
-/// alone. `docs/disk-formats.md` describes the formats and recovery.
+/// alone. `docs/internals/disk-formats.md` describes the formats and recovery.
 ///
 /// A directory is new until [MetaStore#establish] is called; nothing can be appended before that.
 /// One thread opens the directory and establishes its identity; [LogStore] says which threads use

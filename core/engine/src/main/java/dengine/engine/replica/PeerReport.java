@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
 ///
 /// A report travels as a chunk of a snapshot that does not exist. [Message] is sealed and released,
 /// so it cannot gain a case. In return every transport carries reports, and earlier releases drop
-/// them silently. The format is in `docs/wire.md`. Later releases may append fields.
+/// them silently. The format is in `docs/internals/peer-protocol.md`. Later releases may append
+/// fields.
 ///
 /// @param release the name of the sender's release
 /// @param newest the highest cluster version that the sender can run

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Encodes and decodes the access rules. `docs/disk-formats.md` describes the format.
+/// Encodes and decodes the access rules. `docs/internals/disk-formats.md` describes the format.
 public final class RulesCodec {
 
   private static final int VERSION = 1;

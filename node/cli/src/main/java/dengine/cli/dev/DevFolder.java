@@ -26,7 +26,7 @@ public final class DevFolder {
 
   private static final String PREFIX = "node-";
 
-  /// The files in a node's data directory, see `docs/disk-formats.md`.
+  /// The files in a node's data directory, see `docs/internals/disk-formats.md`.
   private static final Pattern NODE_FILES =
       Pattern.compile("IDENTITY.*|LOCK|log-.*\\.seg|snapshot-.*\\.snap");
 
