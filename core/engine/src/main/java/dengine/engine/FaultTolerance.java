@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 ///     form a quorum
 public record FaultTolerance(int failures, List<String> criticalZones) {
 
+  /// Makes an unmodifiable copy of `criticalZones`.
   public FaultTolerance {
     criticalZones = List.copyOf(criticalZones);
   }

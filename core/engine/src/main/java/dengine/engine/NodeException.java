@@ -18,6 +18,7 @@ public abstract sealed class NodeException extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private final transient Refusal refusal;
 
+    /// Creates the exception for the given reason.
     public Refused(Refusal refusal) {
       this(refusal, refusal.toString());
     }
@@ -73,6 +74,7 @@ public abstract sealed class NodeException extends RuntimeException {
   public static sealed class OutcomeUnknown extends NodeException permits ResultUnavailable {
     private static final long serialVersionUID = 1L;
 
+    /// Creates the exception with the reason why the outcome is unknown.
     public OutcomeUnknown(String why) {
       super(why, null);
     }
@@ -82,6 +84,7 @@ public abstract sealed class NodeException extends RuntimeException {
   public static final class ResultUnavailable extends OutcomeUnknown {
     private static final long serialVersionUID = 1L;
 
+    /// Creates the exception with the reason why the result is unavailable.
     public ResultUnavailable(String why) {
       super(why);
     }
@@ -91,6 +94,7 @@ public abstract sealed class NodeException extends RuntimeException {
   public static final class DeadlinePassed extends NodeException {
     private static final long serialVersionUID = 1L;
 
+    /// Creates the exception with a message.
     public DeadlinePassed(String what) {
       super(what, null);
     }
@@ -100,6 +104,7 @@ public abstract sealed class NodeException extends RuntimeException {
   public static final class Stopped extends NodeException {
     private static final long serialVersionUID = 1L;
 
+    /// Creates the exception with the reason for the stop, and its cause if there is one.
     public Stopped(String why, @Nullable Throwable cause) {
       super(why, cause);
     }

@@ -47,6 +47,7 @@ public record NodeOptions(
         SnapshotOptions.DEFAULT);
   }
 
+  /// Throws [IllegalArgumentException] if a value is out of range.
   public NodeOptions {
     if (maxPendingCalls < 1) {
       throw new IllegalArgumentException(

@@ -96,6 +96,7 @@ public record NodeStatus(
   /// @param snapshot the newest snapshot, if there is one
   /// @param transfers snapshots that are being sent or received
   public record History(long firstIndex, Optional<Kept> snapshot, List<Transfer> transfers) {
+    /// Makes an unmodifiable copy of `transfers`.
     public History {
       transfers = List.copyOf(transfers);
     }
@@ -118,6 +119,7 @@ public record NodeStatus(
   public record Transfer(
       int peer, boolean sending, Position position, long doneBytes, long bytes) {}
 
+  /// Makes an unmodifiable copy of `peers`.
   public NodeStatus {
     peers = List.copyOf(peers);
   }

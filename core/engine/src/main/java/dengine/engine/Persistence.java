@@ -14,6 +14,7 @@ public sealed interface Persistence {
   ///
   /// @param flushInterval 1 ms to 1 minute
   record MemFirst(Duration flushInterval) implements Persistence {
+    /// Throws [IllegalArgumentException] unless `flushInterval` is between 1 ms and 60 s.
     public MemFirst {
       if (flushInterval.toMillis() < 1 || flushInterval.toMillis() > 60_000) {
         throw new IllegalArgumentException(

@@ -63,6 +63,7 @@ public record ReplicaStatus(
       State state,
       int repairs) {}
 
+  /// Makes unmodifiable copies of `members` and `placements`.
   public ReplicaStatus {
     members = List.copyOf(members);
     placements = Map.copyOf(placements);

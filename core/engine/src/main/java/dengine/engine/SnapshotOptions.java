@@ -60,6 +60,7 @@ public record SnapshotOptions(
           Duration.ofSeconds(1),
           Duration.ofSeconds(30));
 
+  /// Throws [IllegalArgumentException] if a value is out of range.
   public SnapshotOptions {
     require(retainCount >= 1, "retainCount", retainCount, ">= 1");
     require(retainedLogEntries >= 0, "retainedLogEntries", retainedLogEntries, ">= 0");

@@ -11,6 +11,7 @@ public sealed interface SnapshotPolicy {
   ///
   /// @param count at least 1
   record Entries(long count) implements SnapshotPolicy {
+    /// Throws [IllegalArgumentException] if `count` is less than 1.
     public Entries {
       require(count >= 1, "count", count, ">= 1");
     }
@@ -20,6 +21,7 @@ public sealed interface SnapshotPolicy {
   ///
   /// @param bytes at least 1
   record Bytes(long bytes) implements SnapshotPolicy {
+    /// Throws [IllegalArgumentException] if `bytes` is less than 1.
     public Bytes {
       require(bytes >= 1, "bytes", bytes, ">= 1");
     }
@@ -31,6 +33,7 @@ public sealed interface SnapshotPolicy {
   record Age(Duration age) implements SnapshotPolicy {
     private static final Duration MAX_AGE = Duration.ofDays(3650);
 
+    /// Throws [IllegalArgumentException] unless `age` is between 1 ms and 10 years.
     public Age {
       require(
           age.compareTo(Duration.ofMillis(1)) >= 0 && age.compareTo(MAX_AGE) <= 0,
@@ -44,6 +47,7 @@ public sealed interface SnapshotPolicy {
   ///
   /// @param policies if empty, snapshots are taken only on request
   record FirstOf(List<SnapshotPolicy> policies) implements SnapshotPolicy {
+    /// Makes an unmodifiable copy of `policies`.
     public FirstOf {
       policies = List.copyOf(policies);
     }

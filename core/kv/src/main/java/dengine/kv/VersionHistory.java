@@ -70,6 +70,7 @@ public final class VersionHistory {
     public static final Bounds MANUAL =
         new Bounds(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);
 
+    /// Throws [IllegalArgumentException] if a bound is negative.
     public Bounds {
       if (versions < 0 || bytes < 0 || millis < 0) {
         throw new IllegalArgumentException(

@@ -10,6 +10,7 @@ public record ClusterVersion(int engine, int stateMachine) {
   /// The version of a cluster that has not recorded one. Releases up to 0.2.0 can only run this.
   public static final ClusterVersion OLDEST = new ClusterVersion(1, 1);
 
+  /// Throws [IllegalArgumentException] if a version is less than 1.
   public ClusterVersion {
     if (engine < 1 || stateMachine < 1) {
       throw new IllegalArgumentException(

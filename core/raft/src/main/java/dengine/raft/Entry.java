@@ -55,6 +55,7 @@ public record Entry(long index, long term, long time, Kind kind, byte[] payload)
     }
   }
 
+  /// Throws [IllegalArgumentException] if the index or the term is less than 1.
   public Entry {
     if (index < 1 || term < 1) {
       throw new IllegalArgumentException("entry at index=" + index + " term=" + term);

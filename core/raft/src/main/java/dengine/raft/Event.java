@@ -17,6 +17,7 @@ public sealed interface Event {
 
   /// The application proposes commands for the log, in this order.
   record Proposed(List<Proposal> proposals) implements Event {
+    /// Makes an unmodifiable copy of `proposals`.
     public Proposed {
       proposals = List.copyOf(proposals);
     }
@@ -27,6 +28,7 @@ public sealed interface Event {
 
   /// Linearizable reads ask for their read index.
   record ReadAsked(List<Ticket> tickets) implements Event {
+    /// Makes an unmodifiable copy of `tickets`.
     public ReadAsked {
       tickets = List.copyOf(tickets);
     }

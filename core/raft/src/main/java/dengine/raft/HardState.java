@@ -10,6 +10,7 @@ public record HardState(long term, int vote) {
   /// The state of a node that never ran.
   public static final HardState INITIAL = new HardState(0, 0);
 
+  /// Throws [IllegalArgumentException] if the term or the vote is negative.
   public HardState {
     if (term < 0 || vote < 0) {
       throw new IllegalArgumentException("hard state term=" + term + " vote=" + vote);

@@ -54,6 +54,8 @@ public record Membership(
     public static final Member UNKNOWN = new Member("", 0, false, 0);
   }
 
+  /// Sorts the ids. Throws [IllegalArgumentException] if the groups of members contradict each
+  /// other, or if `details` describes a node that is not a member.
   public Membership {
     voters = sorted(voters);
     outgoing = sorted(outgoing);

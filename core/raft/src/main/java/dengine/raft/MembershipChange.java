@@ -17,6 +17,7 @@ public sealed interface MembershipChange {
 
   /// Promotes learners to voters in a single step.
   record Promote(List<Integer> ids) implements MembershipChange {
+    /// Makes an unmodifiable copy of `ids`.
     public Promote {
       ids = List.copyOf(ids);
     }
@@ -27,6 +28,7 @@ public sealed interface MembershipChange {
 
   /// Removes members, all in one step.
   record Remove(List<Integer> ids) implements MembershipChange {
+    /// Makes an unmodifiable copy of `ids`.
     public Remove {
       ids = List.copyOf(ids);
     }

@@ -47,6 +47,8 @@ public sealed interface Message {
   record Replicate(
       long term, long session, Position previous, List<Entry> entries, long commit, long sentAt)
       implements Message {
+    /// Throws [IllegalArgumentException] unless the entries follow `previous` without gaps, and
+    /// their terms neither decrease nor exceed the message's term.
     public Replicate {
       long index = previous.index();
       long last = previous.term();
@@ -113,6 +115,7 @@ public sealed interface Message {
   record Introduce(
       long term, long incarnation, SortedMap<Integer, Long> heard, boolean founded, String address)
       implements Message {
+    /// Makes an unmodifiable copy of `heard`.
     public Introduce {
       heard = Collections.unmodifiableSortedMap(new TreeMap<>(heard));
     }

@@ -12,6 +12,7 @@ public record Position(long index, long term) implements Comparable<Position> {
   /// The position before the first entry.
   public static final Position ORIGIN = new Position(0, 0);
 
+  /// Throws [IllegalArgumentException] if the index or the term is negative.
   public Position {
     if (index < 0 || term < 0) {
       throw new IllegalArgumentException("negative position: index=" + index + " term=" + term);

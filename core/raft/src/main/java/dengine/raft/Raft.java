@@ -83,6 +83,8 @@ public final class Raft {
       this(id, 0, "", Bootstrap.DONE, membership, 0, List.of(), hardState, log, appliedIndex);
     }
 
+    /// Throws [IllegalArgumentException] if `id` is less than 1, or if `appliedIndex` is outside of
+    /// the log.
     public Start {
       memberships = List.copyOf(memberships);
       if (id < 1) {

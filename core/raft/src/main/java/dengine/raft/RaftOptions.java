@@ -122,6 +122,7 @@ public record RaftOptions(
         true);
   }
 
+  /// Throws [IllegalArgumentException] if a value is out of range.
   public RaftOptions {
     require(electionTimeout.toNanos() > 0, "electionTimeout", electionTimeout, "> 0");
     require(

@@ -21,6 +21,8 @@ public record RecoveredLog(Position base, List<TermRun> runs, long lastIndex, lo
   /// @param term their term
   public record TermRun(long firstIndex, long term) {}
 
+  /// Throws [IllegalArgumentException] unless the runs are in order and cover the entries after
+  /// `base` up to `lastIndex`.
   public RecoveredLog {
     runs = List.copyOf(runs);
     long index = base.index();

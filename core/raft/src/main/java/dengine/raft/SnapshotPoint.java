@@ -9,6 +9,8 @@ package dengine.raft;
 /// @param membershipIndex index of its entry; 0 for the initial configuration
 public record SnapshotPoint(
     Position position, long time, Membership membership, long membershipIndex) {
+  /// Throws [IllegalArgumentException] unless the position's index is at least 1, and
+  /// `membershipIndex` is between 0 and that index.
   public SnapshotPoint {
     if (position.index() < 1 || membershipIndex < 0 || membershipIndex > position.index()) {
       throw new IllegalArgumentException(

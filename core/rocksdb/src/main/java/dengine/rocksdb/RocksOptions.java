@@ -21,6 +21,7 @@ public record RocksOptions(
   static final long MIN_BUFFER = 64L << 10;
   static final long MAX_BUFFER = 2L << 30;
 
+  /// Throws [IllegalArgumentException] if a value is out of range.
   public RocksOptions {
     inRange("blockCacheBytes", blockCacheBytes, MIN_CACHE, Long.MAX_VALUE);
     inRange("writeBufferBytes", writeBufferBytes, MIN_BUFFER, MAX_BUFFER);

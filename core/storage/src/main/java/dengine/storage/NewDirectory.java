@@ -54,6 +54,7 @@ public final class NewDirectory {
     /// The new log continues right after the backup.
     public static final Gap NONE = new Gap(0, InputStream::transferTo);
 
+    /// Throws [IllegalArgumentException] if `indexes` is negative.
     public Gap {
       if (indexes < 0) {
         throw new IllegalArgumentException("indexes = " + indexes + ", permitted: 0 or more");
@@ -81,6 +82,8 @@ public final class NewDirectory {
   /// @param incarnation random, not 0
   /// @param members of the new cluster
   public record Founding(Identity owner, long incarnation, Membership members) {
+    /// Throws [IllegalArgumentException] if `incarnation` is 0, the owner is not a voter, or the
+    /// membership is joint.
     public Founding {
       if (incarnation == 0 || !members.isVoter(owner.nodeId()) || members.isJoint()) {
         throw new IllegalArgumentException(

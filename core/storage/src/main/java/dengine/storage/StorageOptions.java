@@ -32,6 +32,7 @@ public record StorageOptions(
   public static final StorageOptions DEFAULT =
       new StorageOptions(Disk.system(), 64 << 20, 4 << 20, true, InstantSource.system());
 
+  /// Throws [IllegalArgumentException] if a value is out of range.
   public StorageOptions {
     within("segmentBytes", segmentBytes, MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES);
     within("maxBatchBytes", maxBatchBytes, 4 << 10, 64 << 20);

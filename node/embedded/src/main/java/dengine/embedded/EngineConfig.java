@@ -71,6 +71,9 @@ public record EngineConfig(
   /// The default timeout of a call.
   public static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(5);
 
+  /// Sorts the members by id. Throws [IllegalArgumentException] if an id occurs twice, this node is
+  /// not a member, a joining node lists other members or has no address, the cluster id is 0, or
+  /// the deadline is out of range.
   public EngineConfig {
     members = members.stream().sorted(Comparator.comparingInt(MemberAddress::id)).toList();
     Set<Integer> ids = new HashSet<>();

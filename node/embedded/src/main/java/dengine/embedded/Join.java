@@ -15,6 +15,8 @@ public record Join(List<String> seeds, boolean readOnly, int replaces, Duration 
   /// The timeout of [#through].
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
+  /// Throws [IllegalArgumentException] if there is no seed, `replaces` is negative or combined with
+  /// `readOnly`, or the timeout is not positive.
   public Join {
     seeds = List.copyOf(seeds);
     if (seeds.isEmpty()) {

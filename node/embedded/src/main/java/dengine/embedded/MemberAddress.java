@@ -7,6 +7,7 @@ package dengine.embedded;
 ///     port
 /// @param learner whether it receives the log without a vote
 public record MemberAddress(int id, String address, boolean learner) {
+  /// Throws [IllegalArgumentException] if `id` is less than 1.
   public MemberAddress {
     if (id < 1) {
       throw new IllegalArgumentException("member id = " + id + ", permitted: >= 1");

@@ -8,6 +8,7 @@ public final class ClosedException extends DEngineException {
 
   private static final long serialVersionUID = 1L;
 
+  /// Creates the exception; `what` names the object that is closed.
   public ClosedException(String what) {
     super(what + " is closed");
   }

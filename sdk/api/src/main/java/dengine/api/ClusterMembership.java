@@ -14,6 +14,7 @@ import java.util.Optional;
 public record ClusterMembership(
     long index, boolean committed, int leader, List<ClusterMember> members) {
 
+  /// Makes an unmodifiable copy of `members`.
   public ClusterMembership {
     members = List.copyOf(members);
   }

@@ -10,10 +10,12 @@ public sealed class ClusterUnavailableException extends RejectedException
 
   private static final long serialVersionUID = 1L;
 
+  /// Creates the exception with a message.
   public ClusterUnavailableException(String message) {
     super(message);
   }
 
+  /// Creates the exception with a message and its cause.
   public ClusterUnavailableException(String message, Throwable cause) {
     super(message, cause);
   }

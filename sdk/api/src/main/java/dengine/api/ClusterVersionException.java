@@ -7,6 +7,7 @@ public final class ClusterVersionException extends ClusterUnavailableException {
 
   private static final long serialVersionUID = 1L;
 
+  /// Creates the exception with a message.
   public ClusterVersionException(String message) {
     super(message);
   }

@@ -14,9 +14,13 @@ public sealed interface Condition {
 
   /// The comparison operator. The stored value is on the left, and the given value on the right.
   enum Comparison {
+    /// The stored value equals the given one.
     EQUAL,
+    /// The stored value differs from the given one.
     NOT_EQUAL,
+    /// The stored value is greater than the given one.
     GREATER,
+    /// The stored value is less than the given one.
     LESS;
 
     /// Whether a comparison with this result satisfies the condition.
@@ -34,8 +38,11 @@ public sealed interface Condition {
 
   /// A numeric attribute of a key; see [KeyValue]. It is 0 for a key that does not exist.
   enum Counter {
+    /// The number of writes to the key since it was created.
     VERSION,
+    /// The revision of the write that created the key.
     CREATE_REVISION,
+    /// The revision of the last write to the key.
     MOD_REVISION,
     /// The id of the lease that the key is attached to.
     LEASE
@@ -50,6 +57,7 @@ public sealed interface Condition {
   /// @param number 0 or more
   record OfCounter(Bytes key, Counter counter, Comparison comparison, long number)
       implements Condition {
+    /// Throws [InvalidRequestException] if `number` is negative.
     public OfCounter {
       if (number < 0) {
         throw new InvalidRequestException("number of a condition", number, "0 or more");
@@ -61,6 +69,7 @@ public sealed interface Condition {
   ///
   /// @param each the condition that each key must satisfy; its own key is ignored
   record OfRange(KeyRange keys, Condition each) implements Condition {
+    /// Throws [InvalidRequestException] if `each` is itself a condition on a range.
     public OfRange {
       if (each instanceof OfRange) {
         throw new InvalidRequestException(

@@ -6,10 +6,12 @@ public final class EngineStoppedException extends DEngineException {
 
   private static final long serialVersionUID = 1L;
 
+  /// Creates the exception with a message.
   public EngineStoppedException(String message) {
     super(message);
   }
 
+  /// Creates the exception with a message and its cause.
   public EngineStoppedException(String message, Throwable cause) {
     super(message, cause);
   }

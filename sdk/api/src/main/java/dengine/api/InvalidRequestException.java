@@ -6,6 +6,7 @@ public sealed class InvalidRequestException extends RejectedException
 
   private static final long serialVersionUID = 1L;
 
+  /// Creates the exception with a message.
   public InvalidRequestException(String message) {
     super(message);
   }

@@ -13,6 +13,7 @@ public sealed interface LeaseRequest {
   ///
   /// @param id a positive lease id, or 0 to have one assigned
   record Grant(long id, Duration timeToLive) implements LeaseRequest {
+    /// Throws [InvalidRequestException] if `id` is negative or `timeToLive` is not positive.
     public Grant {
       if (id < 0) {
         throw new InvalidRequestException("lease", id, "0 or more");
@@ -26,6 +27,7 @@ public sealed interface LeaseRequest {
   /// Resets leases to their full TTL. The response contains one status per lease, in request order
   /// and without keys. An expired or revoked lease has a remaining time of zero.
   record Renew(List<Long> ids) implements LeaseRequest {
+    /// Throws [InvalidRequestException] if there is no id, or there are too many.
     public Renew {
       ids = List.copyOf(ids);
       if (ids.isEmpty() || ids.size() > MOST_RENEWED) {

@@ -10,6 +10,7 @@ import java.util.List;
 /// @param remaining how long it lasts from now unless it is renewed
 /// @param keys the attached keys that the caller may read, in ascending order
 public record LeaseStatus(long id, Duration timeToLive, Duration remaining, List<Bytes> keys) {
+  /// Makes an unmodifiable copy of `keys`.
   public LeaseStatus {
     keys = List.copyOf(keys);
   }

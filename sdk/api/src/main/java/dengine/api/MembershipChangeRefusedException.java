@@ -16,6 +16,7 @@ public final class MembershipChangeRefusedException extends RejectedException {
     WOULD_LOSE_QUORUM
   }
 
+  /// Creates the exception with the reason for the rejection and a message.
   public MembershipChangeRefusedException(Reason reason, String message) {
     super(message);
     this.reason = reason;

@@ -14,6 +14,8 @@ public record NewMember(int id, String address, boolean readOnly, long incarnati
   /// The maximum length of an address, in bytes.
   public static final int MAX_ADDRESS_BYTES = 1024;
 
+  /// Throws [InvalidRequestException] if the id or the address is invalid, or if `replaces` is
+  /// negative, equals `id`, or is combined with `readOnly`.
   public NewMember {
     require(id >= 1, "id", id, ">= 1");
     require(!address.isEmpty(), "address", "\"\"", "host:port");

@@ -52,6 +52,7 @@ public record NodeState(
     UNREACHABLE
   }
 
+  /// Throws [IllegalArgumentException] if the phase is [Phase#SERVING] but there is no leader.
   public NodeState {
     Objects.requireNonNull(phase);
     if (phase == Phase.SERVING && leader.isEmpty()) {

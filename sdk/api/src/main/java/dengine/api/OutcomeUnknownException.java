@@ -10,10 +10,12 @@ public sealed class OutcomeUnknownException extends DEngineException
 
   private static final long serialVersionUID = 1L;
 
+  /// Creates the exception with a message.
   public OutcomeUnknownException(String message) {
     super(message);
   }
 
+  /// Creates the exception with a message and its cause.
   public OutcomeUnknownException(String message, Throwable cause) {
     super(message, cause);
   }

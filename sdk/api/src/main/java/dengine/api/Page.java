@@ -10,6 +10,7 @@ import java.util.Optional;
 /// @param entries in ascending order of keys
 /// @param next where the next page begins: pass it to [Scan#from]; empty after the last page
 public record Page(long revision, List<KeyValue> entries, Optional<Bytes> next) {
+  /// Makes an unmodifiable copy of `entries`.
   public Page {
     entries = List.copyOf(entries);
   }

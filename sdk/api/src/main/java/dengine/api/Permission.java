@@ -11,8 +11,11 @@ public record Permission(Access access, KeyRange range) {
   /// The type of access. Compare-and-swap needs both read and write access, because its result
   /// reveals whether the value is as expected.
   public enum Access {
+    /// Permits reading only.
     READ,
+    /// Permits writing only.
     WRITE,
+    /// Permits reading and writing.
     READ_WRITE;
 
     /// Whether this permits reading.
@@ -26,6 +29,7 @@ public record Permission(Access access, KeyRange range) {
     }
   }
 
+  /// Throws [InvalidRequestException] if the range is empty, or is a single key of length 0.
   public Permission {
     if (!range.contains(range.from())) {
       throw new InvalidRequestException(

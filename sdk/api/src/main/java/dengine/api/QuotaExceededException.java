@@ -15,6 +15,7 @@ public final class QuotaExceededException extends RateLimitedException {
   /// Space is freed when keys are deleted or expire.
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
+  /// Creates the exception with a message.
   public QuotaExceededException(String message) {
     super(RETRY_AFTER, message);
   }

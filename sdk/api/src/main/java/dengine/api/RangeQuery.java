@@ -41,10 +41,15 @@ public record RangeQuery(
 
   /// What entries are ordered by.
   public enum Order {
+    /// The key.
     KEY,
+    /// The number of writes to the key since it was created.
     VERSION,
+    /// The revision of the write that created the key.
     CREATE_REVISION,
+    /// The revision of the last write to the key.
     MOD_REVISION,
+    /// The value.
     VALUE
   }
 
@@ -68,6 +73,7 @@ public record RangeQuery(
     }
   }
 
+  /// Throws [InvalidRequestException] if `limit` or `revision` is negative.
   public RangeQuery {
     if (limit < 0) {
       throw new InvalidRequestException("limit", limit, "0 or more");

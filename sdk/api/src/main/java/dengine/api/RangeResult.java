@@ -9,6 +9,7 @@ import java.util.List;
 /// @param count number of keys in the range, regardless of the limit
 /// @param more whether the limit left entries out
 public record RangeResult(long revision, List<Entry> entries, long count, boolean more) {
+  /// Makes an unmodifiable copy of `entries`.
   public RangeResult {
     entries = List.copyOf(entries);
   }

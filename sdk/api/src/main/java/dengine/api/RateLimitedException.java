@@ -9,6 +9,7 @@ public sealed class RateLimitedException extends RejectedException permits Quota
   private static final long serialVersionUID = 1L;
   private final Duration retryAfter;
 
+  /// Creates the exception with a message, and the time to wait before a retry.
   public RateLimitedException(String message, Duration retryAfter) {
     super(message + "; try again in " + retryAfter.toMillis() + " ms");
     this.retryAfter = retryAfter;

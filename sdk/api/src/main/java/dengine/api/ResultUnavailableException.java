@@ -7,10 +7,12 @@ public final class ResultUnavailableException extends OutcomeUnknownException {
 
   private static final long serialVersionUID = 1L;
 
+  /// Creates the exception with a message.
   public ResultUnavailableException(String message) {
     super(message);
   }
 
+  /// Creates the exception with a message and its cause.
   public ResultUnavailableException(String message, Throwable cause) {
     super(message, cause);
   }

@@ -18,6 +18,7 @@ public record Role(String name, List<Permission> permissions) {
   /// defines its own role with this name, that role applies instead and does not permit backups.
   public static final String BACKUP = "backup";
 
+  /// Makes an unmodifiable copy of `permissions`.
   public Role {
     permissions = List.copyOf(permissions);
   }

@@ -14,6 +14,7 @@ public record Scan(Bytes prefix, Optional<Bytes> from, int limit, ReadPolicy pol
   /// The maximum number of entries in one page.
   public static final int MAX_LIMIT = 10_000;
 
+  /// Throws [InvalidRequestException] unless `limit` is between 1 and [#MAX_LIMIT].
   public Scan {
     if (limit < 1 || limit > MAX_LIMIT) {
       throw new InvalidRequestException("limit", limit, "1 to " + MAX_LIMIT);

@@ -7,10 +7,12 @@ public final class SnapshotFailedException extends RejectedException {
 
   private static final long serialVersionUID = 1L;
 
+  /// Creates the exception with a message.
   public SnapshotFailedException(String message) {
     super(message);
   }
 
+  /// Creates the exception with a message and its cause.
   public SnapshotFailedException(String message, Throwable cause) {
     super(message, cause);
   }

@@ -22,6 +22,7 @@ import java.util.Map;
 public record Transaction(
     List<Condition> conditions, List<Operation> operations, List<Operation> alternatives) {
 
+  /// Makes unmodifiable copies of the lists.
   public Transaction {
     conditions = List.copyOf(conditions);
     operations = List.copyOf(operations);

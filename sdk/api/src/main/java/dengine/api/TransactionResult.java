@@ -20,6 +20,7 @@ public record TransactionResult(
     List<RangeResult> ranges,
     List<Long> removed,
     List<TransactionResult> nested) {
+  /// Makes unmodifiable copies of the lists.
   public TransactionResult {
     found = List.copyOf(found);
     ranges = List.copyOf(ranges);

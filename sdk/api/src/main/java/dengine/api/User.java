@@ -9,6 +9,7 @@ import java.util.List;
 /// @param hasPassword whether a password is set; if not, the user needs a client certificate
 public record User(String name, List<String> roles, boolean hasPassword) {
 
+  /// Makes an unmodifiable copy of `roles`.
   public User {
     roles = List.copyOf(roles);
   }

@@ -14,6 +14,8 @@ public record WatchOptions(long fromRevision, boolean previousValues, int buffer
   /// Changes from now on, without previous values.
   public static final WatchOptions DEFAULT = new WatchOptions(0, false, 0);
 
+  /// Throws [InvalidRequestException] if `fromRevision` is negative or `bufferSize` is out of
+  /// range.
   public WatchOptions {
     if (fromRevision < 0) {
       throw new InvalidRequestException("from revision", fromRevision, ">= 0");

@@ -12,6 +12,8 @@ package dengine.api;
 /// @param answered all writes up to this number have received a response and will not be retried
 public record WriteNumber(long session, long number, long answered) {
 
+  /// Throws [InvalidRequestException] unless `session` is at least 1, `answered` is not negative,
+  /// and `number` is greater than `answered`.
   public WriteNumber {
     if (session < 1 || number <= answered || answered < 0) {
       throw new InvalidRequestException(

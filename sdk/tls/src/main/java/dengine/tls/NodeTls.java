@@ -32,6 +32,8 @@ public record NodeTls(
       new NodeTls(
           TlsMode.OFF, TlsFiles.trustingRuntime(), Optional.empty(), List.of(PEER_NAME), false);
 
+  /// Throws [IllegalArgumentException] if TLS is on without a certificate and a CA, or if there is
+  /// no peer name.
   public NodeTls {
     peerNames = List.copyOf(peerNames);
     if (mode != TlsMode.OFF && (files.certificate().isEmpty() || files.authority().isEmpty())) {

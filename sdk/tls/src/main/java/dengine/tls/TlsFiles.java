@@ -23,6 +23,8 @@ public record TlsFiles(
     Optional<Path> key,
     Optional<Path> keyPassword) {
 
+  /// Throws [IllegalArgumentException] if only one of the certificate and the key is given, or a
+  /// key password without a key.
   public TlsFiles {
     if (certificate.isPresent() != key.isPresent()) {
       throw new IllegalArgumentException(

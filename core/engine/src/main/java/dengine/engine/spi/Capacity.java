@@ -13,6 +13,7 @@ public record Capacity(long usedBytes, long limitBytes, long passingBytes) {
 
   private static final int WARNING_PERCENT = 80;
 
+  /// Creates a capacity whose size has no transient part.
   public Capacity(long usedBytes, long limitBytes) {
     this(usedBytes, limitBytes, 0);
   }

@@ -25,6 +25,7 @@ public interface LogStore extends AutoCloseable {
   /// @param log the first index of each term, and the end of the log
   /// @param memberships the entries of kind [Entry.Kind#MEMBERSHIP] in it, ascending
   record Recovered(HardState hardState, RecoveredLog log, List<Entry> memberships) {
+    /// Makes an unmodifiable copy of `memberships`.
     public Recovered {
       memberships = List.copyOf(memberships);
     }

@@ -13,6 +13,7 @@ public interface MetaStore {
   /// @param clusterId the cluster's id, not 0
   /// @param nodeId the node's number, at least 1
   record Identity(long clusterId, int nodeId) {
+    /// Throws [IllegalArgumentException] if `clusterId` is 0 or `nodeId` is less than 1.
     public Identity {
       if (clusterId == 0 || nodeId < 1) {
         throw new IllegalArgumentException("identity cluster=" + clusterId + " node=" + nodeId);

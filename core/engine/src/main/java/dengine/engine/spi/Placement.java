@@ -16,6 +16,7 @@ public record Placement(int priority, String zone) {
   /// Priority 1, and no zone.
   public static final Placement DEFAULT = new Placement(1, "");
 
+  /// Throws [IllegalArgumentException] if the priority is out of range or the zone name is invalid.
   public Placement {
     if (priority < 0 || priority > MAX_PRIORITY) {
       throw new IllegalArgumentException(

@@ -11,6 +11,7 @@ public record SnapshotPart(String name, long bytes, int checksum) {
 
   private static final int MAX_NAME_LENGTH = 64;
 
+  /// Throws [IllegalArgumentException] if the name is invalid or the size is negative.
   public SnapshotPart {
     if (!isValid(name)) {
       throw new IllegalArgumentException(

@@ -124,6 +124,7 @@ public interface SnapshotStore {
   /// An open snapshot.
   interface Reading extends AutoCloseable {
 
+    /// The snapshot's metadata.
     Snapshot snapshot();
 
     /// The parts; empty (the default) if the snapshot is one file.

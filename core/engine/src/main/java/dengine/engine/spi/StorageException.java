@@ -25,6 +25,7 @@ public sealed class StorageException extends RuntimeException {
   public static final class IoFailure extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Reports that the operation `what` failed on the path `where`.
     public IoFailure(String what, Path where, Throwable cause) {
       super(what + " failed at " + where + ": " + reason(cause), cause);
     }
@@ -45,6 +46,7 @@ public sealed class StorageException extends RuntimeException {
   public static final class DiskFull extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Reports that `neededBytes` did not fit at the path `where`.
     public DiskFull(Path where, long neededBytes, Throwable cause) {
       super(
           "no space left for "
@@ -60,6 +62,7 @@ public sealed class StorageException extends RuntimeException {
   public static final class NotWritable extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Reports that `directory` cannot be written.
     public NotWritable(Path directory, Throwable cause) {
       super(
           "data directory "
@@ -75,6 +78,7 @@ public sealed class StorageException extends RuntimeException {
   public static final class Locked extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Reports that another engine is using `directory`.
     public Locked(Path directory) {
       super(
           "data directory "
@@ -90,6 +94,7 @@ public sealed class StorageException extends RuntimeException {
     private final long offset;
     private final String what;
 
+    /// Reports corruption in `file` at the byte `offset`; `what` describes it.
     public Corrupt(Path file, long offset, String what) {
       this(
           file,
@@ -128,6 +133,7 @@ public sealed class StorageException extends RuntimeException {
   public static final class ForeignFormat extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Reports that `file` has the format `found`, while this version reads `supported`.
     public ForeignFormat(Path file, String found, String supported) {
       super(
           file
@@ -150,6 +156,7 @@ public sealed class StorageException extends RuntimeException {
   public static final class ForeignIdentity extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Reports that `directory` belongs to the node `found` instead of `wanted`.
     public ForeignIdentity(Path directory, MetaStore.Identity found, MetaStore.Identity wanted) {
       super(
           "data directory "
@@ -188,6 +195,7 @@ public sealed class StorageException extends RuntimeException {
   public static final class CannotBeFenced extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Reports that `directory` cannot be fenced, and why.
     public CannotBeFenced(Path directory, String why) {
       super(
           "data directory "
@@ -204,10 +212,12 @@ public sealed class StorageException extends RuntimeException {
   public static final class Inconsistent extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Creates the exception with a message.
     public Inconsistent(String message) {
       super(message);
     }
 
+    /// Creates the exception with a message and its cause.
     public Inconsistent(String message, Throwable cause) {
       super(message, cause);
     }
@@ -217,6 +227,7 @@ public sealed class StorageException extends RuntimeException {
   public static final class NotEmpty extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Reports that `directory` is not empty, because it contains `found`.
     public NotEmpty(Path directory, Path found) {
       super(
           "directory "
@@ -231,6 +242,7 @@ public sealed class StorageException extends RuntimeException {
   public static final class OutOfRange extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Reports a request for the entries `from` to `upTo`, while the log has `first` to `last`.
     public OutOfRange(long from, long upTo, long first, long last) {
       super("entries " + from + ".." + upTo + " are not in the log " + first + ".." + last);
     }

@@ -30,6 +30,7 @@ public record WatchLimits(
   public static final WatchLimits DEFAULT =
       new WatchLimits(65_536, 32L << 20, 1024, 4L << 20, 1_000_000, Duration.ofSeconds(30));
 
+  /// Throws [IllegalArgumentException] if a value is out of range.
   public WatchLimits {
     inRange("historySize", historySize, 1, LARGEST_HISTORY);
     inRange("historyBytes", historyBytes, 1, Long.MAX_VALUE);

@@ -30,6 +30,7 @@ public final class WatchHandles {
   /// A reference that is collected itself is never enqueued.
   private final Set<Lookout> lookouts = ConcurrentHashMap.newKeySet();
 
+  /// Creates an instance that tracks no watches yet.
   public WatchHandles() {}
 
   /// The handle of a watch, for the application.

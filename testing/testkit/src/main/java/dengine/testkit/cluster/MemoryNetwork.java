@@ -31,6 +31,8 @@ public final class MemoryNetwork {
     /// Drops all messages.
     public static final Condition BLOCKED = new Condition(true, 0, Duration.ZERO, Duration.ZERO);
 
+    /// Throws [IllegalArgumentException] unless `loss` is between 0 and 1, `minDelay` is not
+    /// negative, and `maxDelay` is at least `minDelay`.
     public Condition {
       if (loss < 0 || loss > 1) {
         throw new IllegalArgumentException("loss = " + loss + ", permitted: 0 to 1");

@@ -19,6 +19,7 @@ public sealed interface Answer {
 
   /// The result of a multi-key read at one revision, with one entry per requested key.
   record FoundMany(long revision, List<Optional<KeyValue>> records) implements Answer {
+    /// Makes an unmodifiable copy of `records`.
     public FoundMany {
       records = List.copyOf(records);
     }
@@ -28,6 +29,7 @@ public sealed interface Answer {
   ///
   /// @param next first key that the page does not cover; empty if it covers the whole prefix
   record Scanned(long revision, List<KeyValue> records, Optional<Bytes> next) implements Answer {
+    /// Makes an unmodifiable copy of `records`.
     public Scanned {
       records = List.copyOf(records);
     }

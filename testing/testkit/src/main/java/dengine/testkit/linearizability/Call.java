@@ -34,6 +34,7 @@ public sealed interface Call {
 
   /// Read several keys at one revision.
   record GetMany(List<Bytes> keys) implements Call {
+    /// Makes an unmodifiable copy of `keys`.
     public GetMany {
       keys = List.copyOf(keys);
     }

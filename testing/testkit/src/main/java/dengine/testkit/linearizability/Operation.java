@@ -11,6 +11,8 @@ public record Operation(int client, long invoked, long returned, Call call, Answ
   /// The return time of a call whose outcome is unknown: it may take effect at any later time.
   public static final long NEVER = Long.MAX_VALUE;
 
+  /// Sets `returned` to [#NEVER] if the answer is unknown. Throws [IllegalArgumentException] if the
+  /// operation returns before it is invoked, or if the answer does not fit the call.
   public Operation {
     if (returned < invoked) {
       throw new IllegalArgumentException("returned " + returned + " before invoked " + invoked);
