@@ -43,6 +43,8 @@ public abstract sealed class NodeException extends RuntimeException {
     private final int node;
     private final transient Capacity capacity;
 
+    /// Creates the exception for a node that has reached its quota.
+    ///
     /// @param node the node whose state is full
     /// @param capacity that node's usage and quota
     public QuotaExceeded(int node, Capacity capacity) {

@@ -90,6 +90,8 @@ public final class CommandInterpreter {
   /// Null unless a transaction is being applied.
   private @Nullable DistinctDeadlines deadlinesOfTransaction;
 
+  /// Creates an interpreter that applies commands to the given records and leases.
+  ///
   /// @param time cluster time of the last applied entry
   public CommandInterpreter(Records records, LeaseTable leases, ExpiryBudget budget, long time) {
     this.records = records;

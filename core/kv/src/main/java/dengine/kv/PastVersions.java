@@ -55,6 +55,8 @@ public final class PastVersions implements RecordVisitor {
 
   private boolean stopped;
 
+  /// Prepares a read of `keys` at a past revision.
+  ///
   /// @param revision the revision to read at
   /// @param currentRevision the revision of the records that are passed, which must be pinned
   ///     already

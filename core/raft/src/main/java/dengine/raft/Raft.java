@@ -97,6 +97,8 @@ public final class Raft {
     }
   }
 
+  /// Creates a node from the state that it recovered.
+  ///
   /// @param random source of the randomised election timeouts
   /// @param now the time in nanoseconds from any monotonic clock; later calls must use the same
   ///     clock

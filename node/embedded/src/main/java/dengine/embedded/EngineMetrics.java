@@ -28,6 +28,8 @@ public final class EngineMetrics implements MeterBinder {
   private final EmbeddedNode node;
   private final CachedStatus status;
 
+  /// The metrics of an embedded engine.
+  ///
   /// @param engine the engine to monitor; every meter has its id in the `node` tag
   public EngineMetrics(EmbeddedEngine engine) {
     this(engine, new CachedStatus());

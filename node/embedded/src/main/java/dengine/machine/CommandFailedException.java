@@ -5,6 +5,8 @@ package dengine.machine;
 public final class CommandFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
+  /// Wraps an exception of the state machine.
+  ///
   /// @param cause what the state machine threw
   public CommandFailedException(Exception cause) {
     super("the state machine threw " + cause, cause);

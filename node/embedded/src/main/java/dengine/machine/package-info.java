@@ -1,4 +1,6 @@
 /// The interfaces that an application implements to replicate its own state with a `Replica`.
+///
+/// @serial exclude
 @NullMarked
 package dengine.machine;
 

@@ -48,6 +48,8 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
   private final Scheduler scheduler;
   private final String prefix;
 
+  /// Creates a provider whose locks are keys under `prefix`.
+  ///
   /// @param client any client of the cluster; the caller remains responsible for closing it
   /// @param prefix prepended to each lock's name to form its key
   public DEngineLockProvider(Client client, String prefix) {

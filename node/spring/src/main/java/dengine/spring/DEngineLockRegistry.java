@@ -27,6 +27,8 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
   /// memory here.
   private final ConcurrentMap<String, LocalLock> inUse = new ConcurrentHashMap<>();
 
+  /// Creates a registry whose locks are named under `prefix`.
+  ///
   /// @param client any client of the cluster; the caller remains responsible for closing it
   /// @param prefix prepended to each lock's key to form the name for [DistributedLock#of]
   /// @param timeToLive how long others wait when an application that holds a lock has died, at

@@ -11,6 +11,8 @@ public sealed class InvalidRequestException extends RejectedException
     super(message);
   }
 
+  /// Creates an exception whose message names the field, its value and the valid values.
+  ///
   /// @param field the name of the invalid field
   /// @param value the rejected size, number or name; never the content of a stored value
   /// @param permitted a description of the valid values

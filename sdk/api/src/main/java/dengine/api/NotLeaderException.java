@@ -10,6 +10,8 @@ public final class NotLeaderException extends RejectedException {
   private final int leaderId;
   private final String leaderAddress;
 
+  /// Creates the exception with what this node knows about the leader.
+  ///
   /// @param leaderId the leader's node id, or 0 if none is known
   /// @param leaderAddress see [#leaderAddress]; empty if not known
   public NotLeaderException(int leaderId, String leaderAddress) {

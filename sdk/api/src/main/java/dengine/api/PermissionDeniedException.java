@@ -13,6 +13,8 @@ public final class PermissionDeniedException extends InvalidRequestException {
     this(message, false);
   }
 
+  /// Creates an exception for a missing permission or missing authentication.
+  ///
   /// @param signInNeeded see [#isSignInNeeded]
   public PermissionDeniedException(String message, boolean signInNeeded) {
     super(message);

@@ -9,6 +9,8 @@ public final class DigestMismatchException extends IOException {
 
   private static final long serialVersionUID = 1L;
 
+  /// Creates the exception from the two digests.
+  ///
   /// @param expected the running digest
   /// @param found the digest of the records as they are now
   public DigestMismatchException(long expected, long found) {

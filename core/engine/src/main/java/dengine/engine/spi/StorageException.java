@@ -104,6 +104,8 @@ public sealed class StorageException extends RuntimeException {
               + " healthy, replace this node with an empty one. Otherwise restore a backup");
     }
 
+    /// Reports corruption, with specific advice.
+    ///
     /// @param advice what the operator should do
     public Corrupt(Path file, long offset, String what, String advice) {
       super("corrupt data in " + file + " at offset " + offset + ": " + what + "; " + advice);
@@ -179,6 +181,8 @@ public sealed class StorageException extends RuntimeException {
   public static final class Fenced extends StorageException {
     private static final long serialVersionUID = 1L;
 
+    /// Reports that `directory` was fenced by a recovery.
+    ///
     /// @param into the name of the new directory at that time; empty if it is not known
     public Fenced(Path directory, String into) {
       super(

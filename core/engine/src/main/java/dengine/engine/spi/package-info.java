@@ -1,4 +1,6 @@
 /// The service provider interfaces that storage engines, transports and state machines implement.
+///
+/// @serial exclude
 @NullMarked
 package dengine.engine.spi;
 

@@ -39,6 +39,8 @@ public abstract class Watcher {
   /// Its changes in the current batch.
   List<SharedChange> matched = List.of();
 
+  /// Creates a watcher of a range of keys.
+  ///
   /// @param from the first revision whose changes the watch gets
   protected Watcher(KeyRange keys, long from) {
     this(Watched.covering(keys), keys, from);

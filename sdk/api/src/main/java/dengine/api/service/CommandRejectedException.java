@@ -10,6 +10,8 @@ import java.util.Objects;
 public final class CommandRejectedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
+  /// Creates a rejection.
+  ///
   /// @param message tells the caller why
   public CommandRejectedException(String message) {
     super(Objects.requireNonNull(message, "message"));

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
+  /// Creates the exception with a message, and its cause if there is one.
+  ///
   /// @param cause what the service threw; null for a remote caller
   public ServiceFailedException(String message, @Nullable Throwable cause) {
     super(message, cause);

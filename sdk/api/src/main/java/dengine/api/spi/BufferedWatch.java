@@ -37,6 +37,8 @@ public final class BufferedWatch implements Watch {
   private final AtomicReference<@Nullable EventSubscription> subscription = new AtomicReference<>();
   private volatile boolean pulled;
 
+  /// Creates a watch with an empty buffer.
+  ///
   /// @param revision see [Watch#revision]
   /// @param capacity most events in the buffer, at least 1
   /// @param maxBytes most bytes in the buffer; a single event may always enter

@@ -50,6 +50,9 @@ public final class MemoryNetwork {
   private final AtomicLong delivered = new AtomicLong();
   private final AtomicLong lost = new AtomicLong();
 
+  /// Creates a network without nodes or faults.
+  public MemoryNetwork() {}
+
   /// Creates the transport for a starting node. Its previous transport, if any, must be closed.
   public Transport attach(int node) {
     return new MemoryTransport(this, node);

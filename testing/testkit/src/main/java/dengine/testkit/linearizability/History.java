@@ -16,6 +16,9 @@ public final class History {
 
   private final Queue<Pending> begun = new ConcurrentLinkedQueue<>();
 
+  /// Creates an empty history.
+  public History() {}
+
   /// Records the start of a call. Pass the response to the returned object.
   public Pending invoke(int client, Call call) {
     Pending pending = new Pending(client, call);

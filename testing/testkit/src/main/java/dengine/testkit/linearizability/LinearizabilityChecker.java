@@ -26,6 +26,8 @@ public final class LinearizabilityChecker {
     this(Duration.ofMinutes(5), 4_000_000);
   }
 
+  /// Creates a checker with limits on its time and memory.
+  ///
   /// @param timeLimit the time limit for a whole history
   /// @param maxConfigurations the maximum number of search states to cache per key; each takes at
   ///     least 100 bytes
