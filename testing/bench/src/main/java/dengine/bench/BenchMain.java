@@ -1,5 +1,6 @@
 package dengine.bench;
 
+import dengine.bench.embedded.EmbeddedLatency;
 import dengine.bench.etcd.EtcdCommand;
 import dengine.bench.etcd.HistoryCommand;
 import dengine.bench.etcd.ScaleCommand;
@@ -58,6 +59,7 @@ public final class BenchMain {
     SINGLE("Durable writes on one node, vs raw group commit.", EmbeddedThroughput::singleNode),
     THREE("Writes on three nodes, vs one node.", EmbeddedThroughput::threeNodes),
     QUORUM_READS("Linearizable reads on three nodes, vs writes.", EmbeddedThroughput::quorumReads),
+    EMBEDDED("Local reads, startup, leader notifications and watches.", EmbeddedLatency::run),
     GRPC("Three servers: the session stream vs unary calls.", ServerThroughput::protocols),
     MEMORY("GC pauses, heap per key and garbage per call.", HeapUsage::run),
     SECURITY("Three servers: with TLS and users, vs without.", ServerThroughput::security);

@@ -20,13 +20,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// One or three nodes of this engine. Node 1 leads and runs in this process.
 public final class BenchCluster implements AutoCloseable {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  /// How long a benchmark waits for a node before it fails.
+  public static final Duration PATIENCE = Duration.ofSeconds(30);
 
   private final Path dir;
   private final EmbeddedEngine leader;
@@ -54,9 +56,16 @@ public final class BenchCluster implements AutoCloseable {
   /// A single node.
   public static BenchCluster single(BenchOptions options, Durability durability)
       throws IOException {
+    return single(options, durability, UnaryOperator.identity());
+  }
+
+  /// A single node with a changed configuration.
+  public static BenchCluster single(
+      BenchOptions options, Durability durability, UnaryOperator<EngineConfig> change)
+      throws IOException {
     Path dir = Files.createTempDirectory(options.dir(), "bench");
     EngineConfig config =
-        EngineConfig.of(dir.resolve("1")).withPersistence(durability.persistence());
+        change.apply(EngineConfig.of(dir.resolve("1")).withPersistence(durability.persistence()));
     BenchCluster benchCluster = new BenchCluster(dir, EmbeddedEngine.start(config));
     benchCluster.leader.waitReady(PATIENCE);
     return benchCluster;
@@ -105,6 +114,11 @@ public final class BenchCluster implements AutoCloseable {
         .withPersistence(durability.persistence());
   }
 
+  /// Node 1.
+  public EmbeddedEngine leader() {
+    return leader;
+  }
+
   public EmbeddedClient client() {
     return leader.client();
   }
@@ -115,6 +129,14 @@ public final class BenchCluster implements AutoCloseable {
     return time -> {
       lead();
       return Sample.of(loop, time, this::cpuTime);
+    };
+  }
+
+  /// Like [#load], and also measures latency.
+  public Comparison.Load timedLoad(ClosedLoop loop) {
+    return time -> {
+      lead();
+      return Sample.timed(loop, time, this::cpuTime);
     };
   }
 

@@ -81,6 +81,11 @@ public final class BenchOptions {
     return duration(slotSeconds);
   }
 
+  /// The length of all slots of one side.
+  public Duration measuredTime() {
+    return slot().multipliedBy(slots);
+  }
+
   /// How long each side runs before its first slot.
   public Duration warmUp() {
     return duration(warmUpSeconds);

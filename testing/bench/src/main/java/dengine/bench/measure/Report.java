@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /// Collects results and prints them as Markdown tables.
@@ -14,6 +15,7 @@ public final class Report {
 
   private final String command;
   private final List<String> comparisons = new ArrayList<>();
+  private final List<String> latencies = new ArrayList<>();
   private final List<String> figures = new ArrayList<>();
 
   public Report(String command) {
@@ -42,6 +44,19 @@ public final class Report {
     }
   }
 
+  /// Adds the median and the 99th percentile of latencies in nanoseconds.
+  public void add(String what, Histogram nanos) {
+    latencies.add(
+        "| %s | %s | %s | %d | %.1f |"
+            .formatted(
+                what,
+                time(nanos.getValueAtPercentile(50)),
+                time(nanos.getValueAtPercentile(99)),
+                nanos.getTotalCount(),
+                load()));
+    System.out.println("  " + latencies.getLast());
+  }
+
   /// Adds a single figure.
   public void add(String what, double value, String unit) {
     figures.add("| %s | %s %s | %.1f |".formatted(what, number(value), unit, load()));
@@ -59,6 +74,12 @@ public final class Report {
       lines.add("| median of | per second | ratio | CPU, us each | p99, ms | load |");
       lines.add("|---|---|---|---|---|---|");
       lines.addAll(comparisons);
+      lines.add("");
+    }
+    if (!latencies.isEmpty()) {
+      lines.add("| latency of | median | p99 | samples | load |");
+      lines.add("|---|---|---|---|---|");
+      lines.addAll(latencies);
       lines.add("");
     }
     if (!figures.isEmpty()) {
@@ -97,6 +118,10 @@ public final class Report {
     return perSecond >= 1e3
         ? String.format(Locale.ROOT, "%.1f K", perSecond / 1e3)
         : String.format(Locale.ROOT, "%.0f", perSecond);
+  }
+
+  private static String time(long nanos) {
+    return nanos < 1_000_000 ? number(nanos / 1e3) + " us" : number(nanos / 1e6) + " ms";
   }
 
   private static String number(double value) {

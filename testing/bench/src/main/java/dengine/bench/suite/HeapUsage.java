@@ -36,7 +36,7 @@ public final class HeapUsage {
 
   private static void pauses(BenchOptions options, Report report) throws IOException {
     Path dir = Files.createTempDirectory(options.dir(), "memory");
-    String time = options.slot().multipliedBy(options.slots()).toString();
+    String time = options.measuredTime().toString();
     double[] ours = pauses(dir.resolve("engine.log"), "engine", time, dir.toString());
     double[] objects = pauses(dir.resolve("objects.log"), "objects", time);
     BenchCluster.delete(dir);
