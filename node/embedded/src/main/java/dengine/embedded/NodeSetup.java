@@ -19,6 +19,7 @@ import dengine.server.config.ServerConfig;
 import dengine.server.config.StateMachineKind;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -122,6 +123,15 @@ final class NodeSetup {
     warnings.add(warning);
   }
 
+  /// Released programs may share their settings with a server, because their node ignored the HTTP
+  /// address, so they must still start. They have neither a service nor a member pattern.
+  private void handleHttpFailure(UncheckedIOException failure) {
+    if (server != null || runsService || settings.memberPattern().isPresent()) {
+      throw failure;
+    }
+    warn("the node runs without probes, metrics and console: " + failure.getMessage());
+  }
+
   private boolean opensPort() {
     return transport == null && !config.self().address().isEmpty();
   }
@@ -135,7 +145,7 @@ final class NodeSetup {
     EngineShutdown shutdown = null;
     try {
       String machine = contents.prepare();
-      operations.open(this::warn);
+      operations.open(this::handleHttpFailure);
       var cluster = new ClusterJoin(config, machine, storage, storageOptions, settings);
       EngineConfig located = cluster.locate(random, asksToJoin);
       var identity = new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());

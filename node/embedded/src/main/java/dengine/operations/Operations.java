@@ -95,10 +95,9 @@ public final class Operations {
   /// Opens the audit file and the HTTP port. The probes report that the node is starting, which may
   /// take long if it joins a cluster.
   ///
-  /// @param warn told if an embedded node cannot open the port. It runs without one then, because
-  ///     released programs may share their settings with a server
-  /// @throws UncheckedIOException if the audit file or a server's port cannot be opened
-  public void open(Consumer<String> warn) {
+  /// @param onPortFailure called if the port cannot be opened; unless it throws, there is no port
+  /// @throws UncheckedIOException if the audit file cannot be opened
+  public void open(Consumer<UncheckedIOException> onPortFailure) {
     settings.auditFile().ifPresent(file -> afterNode.push(AuditFile.open(file)));
     if (settings.httpAddress().isEmpty()) {
       return;
@@ -107,10 +106,7 @@ public final class Operations {
     try {
       http = HttpEndpoints.listen(settings.httpAddress().get(), certificates);
     } catch (UncheckedIOException failure) {
-      if (isServer) {
-        throw failure;
-      }
-      warn.accept("the node runs without probes, metrics and console: " + failure.getMessage());
+      onPortFailure.accept(failure);
       return;
     }
     afterNode.push(http);

@@ -2,6 +2,7 @@ package dengine.spring;
 
 import static dengine.spring.DEngineProperties.invalid;
 import static dengine.spring.NodeSettings.DIRECTORY;
+import static dengine.spring.NodeSettings.HTTP_ADDRESS;
 import static dengine.spring.NodeSettings.JOIN;
 import static dengine.spring.NodeSettings.LISTEN_ADDRESS;
 import static dengine.spring.NodeSettings.PATTERN;
@@ -21,6 +22,7 @@ import dengine.tls.TlsFileException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
@@ -112,8 +114,10 @@ final class EngineProperties {
 
   /// The setting of the port or file that could not be opened.
   private static String causeOf(UncheckedIOException failure) {
-    String auditFile = "security.audit_file";
-    return String.valueOf(failure.getMessage()).contains(auditFile) ? auditFile : LISTEN_ADDRESS;
+    return Stream.of(HTTP_ADDRESS, "security.audit_file")
+        .filter(String.valueOf(failure.getMessage())::contains)
+        .findFirst()
+        .orElse(LISTEN_ADDRESS);
   }
 
   private MemoryBudget memory() {

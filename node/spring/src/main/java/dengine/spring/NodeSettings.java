@@ -38,8 +38,8 @@ final class NodeSettings {
   static final String LISTEN_ADDRESS = "cluster.listen_address";
   static final String PATTERN = "cluster.member_pattern";
   static final String JOIN = "cluster.join";
+  static final String HTTP_ADDRESS = "monitoring.http_address";
 
-  private static final String HTTP_ADDRESS = "monitoring.http_address";
   private static final String NODE_ID = "cluster.node_id";
   private static final String MEMBERS = "cluster.initial_cluster";
   private static final String TLS = "security.tls.";

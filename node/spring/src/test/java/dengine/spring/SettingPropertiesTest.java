@@ -424,7 +424,21 @@ class SettingPropertiesTest {
   }
 
   @Test
-  void aNodeStartsWithoutAnHttpPortThatIsInUse() throws IOException {
+  void anHttpPortInUseIsNamed() throws IOException {
+    try (ServerSocket used = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+      fails(
+          application(
+                  "cluster.member-pattern=127.0.0.{ordinal}:" + TestPorts.port(),
+                  "cluster.first-ordinal=1",
+                  "monitoring.http-address=127.0.0.1:" + used.getLocalPort())
+              .withPropertyValues("HOSTNAME=app-1"),
+          "Property dengine.embedded.monitoring.http-address with",
+          "cannot listen");
+    }
+  }
+
+  @Test
+  void aNodeWithoutAPatternStartsDespiteAnHttpPortInUse() throws IOException {
     try (ServerSocket used = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
       started(
           application(
