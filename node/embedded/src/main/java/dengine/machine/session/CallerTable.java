@@ -3,9 +3,10 @@ package dengine.machine.session;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedList;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -51,7 +52,7 @@ public final class CallerTable {
   private final LinkedHashMap<Key, byte[]> results = new LinkedHashMap<>();
 
   /// The keys of each caller that has results, in the same order.
-  private final Map<Long, ArrayDeque<Key>> byCaller = new HashMap<>();
+  private final Map<Long, Deque<Key>> byCaller = new HashMap<>();
 
   private long resultBytes;
 
@@ -64,7 +65,7 @@ public final class CallerTable {
   /// applied out of order stays until the earlier results of its caller are confirmed too.
   public Verdict admit(Ticket ticket, long index) {
     long caller = ticket.caller();
-    ArrayDeque<Key> kept = byCaller.get(caller);
+    Deque<Key> kept = byCaller.get(caller);
     while (kept != null && !kept.isEmpty() && kept.getFirst().number < ticket.oldestPending()) {
       dropOldest(kept);
     }
@@ -80,15 +81,16 @@ public final class CallerTable {
     }
   }
 
+  @SuppressWarnings("JdkObsolete") // an ArrayDeque never shrinks, so the limit would not bound it
   private void keep(Key key, byte[] result) {
     byte[] replaced = results.put(key, result);
     if (replaced == null) {
-      byCaller.computeIfAbsent(key.caller, unused -> new ArrayDeque<>(1)).add(key);
+      byCaller.computeIfAbsent(key.caller, unused -> new LinkedList<>()).add(key);
     }
     resultBytes += result.length + (replaced == null ? OVERHEAD_BYTES : -replaced.length);
   }
 
-  private void dropOldest(ArrayDeque<Key> ofCaller) {
+  private void dropOldest(Deque<Key> ofCaller) {
     Key key = ofCaller.remove();
     resultBytes -= Objects.requireNonNull(results.remove(key)).length + OVERHEAD_BYTES;
     if (ofCaller.isEmpty()) {
