@@ -116,7 +116,13 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
   @Override
   public <R extends @Nullable Object> CompletableFuture<R> submitAsync(Command<R> command) {
-    return unwrap(service.submit(command, null, config().deadline()));
+    return submitAsync(command, config().deadline());
+  }
+
+  /// Like [#submitAsync(Command)], with another deadline.
+  public <R extends @Nullable Object> CompletableFuture<R> submitAsync(
+      Command<R> command, Duration deadline) {
+    return unwrap(service.submit(command, null, deadline));
   }
 
   @Override

@@ -3,8 +3,6 @@ package dengine.testkit.simulation.workload;
 import static dengine.testkit.simulation.scenario.RunParameters.MILLI;
 
 import dengine.api.RateLimitedException;
-import dengine.api.RejectedException;
-import dengine.api.service.CommandRejectedException;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.ServiceReplica;
 import dengine.engine.Node;
@@ -21,7 +19,7 @@ import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.RunParameters;
 import dengine.testkit.simulation.workload.Reminders.Changed;
 import dengine.testkit.simulation.workload.Reminders.Request;
-import java.util.Arrays;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -54,6 +52,7 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
   private static final long MAX_LATENESS_MILLIS = 100;
   private static final int MAX_DELAY_MILLIS = 800;
   private static final int SLOW_COMMANDS = 300;
+  private static final Duration SLOW_DEADLINE = Duration.ofSeconds(4);
   private static final long SLOW_COMMAND_NANOS = 20 * MILLI;
   private static final long PATIENCE = 60_000 * MILLI;
 
@@ -168,19 +167,25 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
 
   /// The future never completes if the process is down, or dies.
   private CompletableFuture<Long> submit(SimulatedMachine machine, Request request) {
+    return submit(machine, request, cluster.parameters().deadline());
+  }
+
+  private CompletableFuture<Long> submit(
+      SimulatedMachine machine, Request request, Duration deadline) {
     CompletableFuture<Long> outcome = new CompletableFuture<>();
     NodeProcess process = machine.process();
     if (process != null && process.running() instanceof Running running) {
-      machine.run(process, () -> submit(running, request, outcome));
+      machine.run(process, () -> submit(running, request, deadline, outcome));
     }
     return outcome;
   }
 
-  private void submit(Running running, Request request, CompletableFuture<Long> outcome) {
+  private void submit(
+      Running running, Request request, Duration deadline, CompletableFuture<Long> outcome) {
     var unused =
         running
             .replica
-            .submitAsync(request)
+            .submitAsync(request, deadline)
             .whenComplete(
                 (result, failure) -> {
                   history.ended(request, result, failure);
@@ -308,13 +313,18 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
   }
 
   private void submitSlow(SimulatedMachine machine, int count) {
+    long start = machine.process().nanoTime();
     var outcomes = new CompletableFuture<?>[count];
-    Arrays.setAll(
-        outcomes, unused -> submit(machine, new Reminders.Decline(++ids, Reminders.SLOW)));
+    for (int i = 0; i < count; i++) {
+      outcomes[i] = submit(machine, new Reminders.Decline(++ids, Reminders.SLOW), SLOW_DEADLINE);
+    }
+    var unused =
+        outcomes[count - 1].whenComplete(
+            (result, failure) -> {
+              boolean early = machine.process().nanoTime() - start < SLOW_DEADLINE.toNanos() / 2;
+              cluster.coverage().hitIf(early && isLimited(failure, "its backlog is"), "overloaded");
+            });
     await(CompletableFuture.allOf(outcomes)::isDone, () -> "an overloaded node never responds");
-    boolean firstRan = outcomes[0].exceptionNow() instanceof CommandRejectedException;
-    boolean lastWasHeld = outcomes[count - 1].exceptionNow() instanceof RejectedException;
-    cluster.coverage().hitIf(firstRan && lastWasHeld, "overloaded");
   }
 
   /// The cluster is healthy and idle, so no other entry can make a timer fire.
