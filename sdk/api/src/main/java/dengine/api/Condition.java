@@ -83,7 +83,7 @@ public sealed interface Condition {
     }
   }
 
-  /// Requires a condition to hold permanentlyy key in a range:
+  /// Requires a condition to hold for every key in a range:
   ///
   /// ```java
   /// Condition.all(KeyRange.prefix("/jobs/"), Condition.modRevision(Bytes.EMPTY, LESS, seen + 1))

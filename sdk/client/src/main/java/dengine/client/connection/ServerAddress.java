@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /// Checks and resolves `host:port`. Names are looked up at every attempt, because a node may return
 /// at another address, and on a separate thread, because a lookup can take many seconds. gRPC's own
-/// resolver would log a warning with a stack trace permanentlyy attempt.
+/// resolver would log a warning with a stack trace for every attempt.
 public final class ServerAddress {
 
   private ServerAddress() {}
