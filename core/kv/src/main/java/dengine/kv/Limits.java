@@ -85,6 +85,8 @@ public record Limits(
   // rejection.
   private static final String KEY_SETTING = " (limits.max_key_size)";
   private static final String VALUE_SETTING = " (limits.max_value_size)";
+  private static final String REQUEST_AND_VALUE_SETTINGS =
+      " (limits.max_request_size, and limits.max_value_size if it is set)";
   private static final String REQUEST_SETTING = " (limits.max_request_size)";
   static final String OPERATIONS_SETTING = " (limits.max_txn_ops)";
   private static final String KEYS_SETTING = " (limits.max_keys_per_read)";
@@ -105,6 +107,7 @@ public record Limits(
         maxKeyBytes, maxValueBytes, maxRequestBytes, maxKeysPerRead, maxDataBytes, MOST_OPERATIONS);
   }
 
+  /// Throws [InvalidRequestException] if a limit is out of range.
   public Limits {
     inRange("maxOperations", maxOperations, 2, MAX_OPERATIONS_LIMIT);
     inRange("maxKeyBytes", maxKeyBytes, 1, LONGEST_KEY);
@@ -278,8 +281,9 @@ public record Limits(
 
   void checkValue(String field, int size) {
     if (size > maxValueBytes) {
-      throw new InvalidRequestException(
-          field + " bytes", size, "0 to " + maxValueBytes + VALUE_SETTING);
+      // A configuration whose value limit exceeds its request limit is invalid.
+      String settings = size > maxRequestBytes ? REQUEST_AND_VALUE_SETTINGS : VALUE_SETTING;
+      throw new InvalidRequestException(field + " bytes", size, "0 to " + maxValueBytes + settings);
     }
   }
 

@@ -61,6 +61,18 @@ class LimitsTest {
   }
 
   @Test
+  void aValueLargerThanARequestIsRejectedWithBothSettings() {
+    assertRejected(
+        () -> LIMITS.check(new Command.Put(KEY, bytes(150))),
+        "value bytes = 150",
+        "0 to 100 (limits.max_value_size)");
+    assertRejected(
+        () -> LIMITS.check(new Command.Put(KEY, bytes(151))),
+        "value bytes = 151",
+        "0 to 100 (limits.max_request_size, and limits.max_value_size if it is set)");
+  }
+
+  @Test
   void limitsThatMakeNoSenseAreRejected() {
     assertRejected(() -> new Limits(0, 1, 1, 1), "maxKeyBytes = 0", "1 to 65535");
     assertRejected(() -> new Limits(65_536, 1, 1, 1), "maxKeyBytes = 65536", "1 to 65535");

@@ -227,6 +227,10 @@ final class RealServerTest {
     // one that a request holds, and one that no request of this server does
     for (int size : new int[] {1025, 5 << 20}) {
       shell.input = new byte[size];
+      String settings =
+          size == 1025
+              ? "(limits.max_value_size)"
+              : "(limits.max_request_size, and limits.max_value_size if it is set)";
 
       assertThat(shell.run("put", "k", "-")).isEqualTo(3);
 
@@ -234,7 +238,9 @@ final class RealServerTest {
           .isEqualTo(
               "dengine: rejected: value bytes = "
                   + size
-                  + ", permitted: 0 to 1024 (limits.max_value_size)\n");
+                  + ", permitted: 0 to 1024 "
+                  + settings
+                  + "\n");
     }
     assertThat(shell.run("put", "k".repeat(5000), "v")).isEqualTo(3);
     assertThat(shell.err).contains("key bytes = 5000, permitted: 1 to 4096 (limits.max_key_size)");

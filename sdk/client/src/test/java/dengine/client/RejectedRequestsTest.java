@@ -60,7 +60,9 @@ final class RejectedRequestsTest {
     Bytes key = Bytes.of("k");
     Bytes small = Bytes.of("v");
     Bytes large = Bytes.wrap(new byte[2 << 20]);
-    String permitted = " = 2097152, permitted: 0 to 1000 (limits.max_value_size)";
+    String permitted =
+        " = 2097152, permitted: 0 to 1000"
+            + " (limits.max_request_size, and limits.max_value_size if it is set)";
     cluster.maxValueBytes = 1000;
     try (GrpcClient limited = cluster.connect()) {
       assertThatThrownBy(() -> limited.put(key, large))

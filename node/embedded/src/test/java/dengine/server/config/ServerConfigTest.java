@@ -1,12 +1,15 @@
 package dengine.server.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dengine.api.Bytes;
 import dengine.api.ReadPolicy;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
+import dengine.kv.Command;
 import dengine.kv.Limits;
 import dengine.kv.watch.WatchLimits;
 import dengine.raft.RaftOptions;
@@ -304,6 +307,21 @@ final class ServerConfigTest {
                 .limits()
                 .maxRequestBytes())
         .isEqualTo(Limits.LARGEST_REQUEST);
+  }
+
+  @Test
+  void followingTheAdviceForALargeValueMakesItFit() {
+    Command put = new Command.Put(Bytes.of("key"), Bytes.wrap(new byte[2 << 20]));
+
+    assertThatThrownBy(() -> ServerConfig.defaults().limits().check(put))
+        .hasMessage(
+            "value bytes = 2097152, permitted: 0 to 1572864"
+                + " (limits.max_request_size, and limits.max_value_size if it is set)");
+
+    ServerConfigBuilder raised = ServerConfig.builder().set("limits.max_request_size", "3MiB");
+    assertThatCode(() -> raised.build().limits().check(put)).doesNotThrowAnyException();
+    raised.set("limits.max_value_size", "2MiB");
+    assertThatCode(() -> raised.build().limits().check(put)).doesNotThrowAnyException();
   }
 
   @Test

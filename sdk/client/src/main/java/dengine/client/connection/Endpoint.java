@@ -31,6 +31,9 @@ final class Endpoint {
 
   private static final Backoff RECONNECT = new Backoff(50, 500);
 
+  private static final String REQUEST_AND_VALUE_SETTINGS =
+      " (limits.max_request_size, and limits.max_value_size if it is set)";
+
   final String address;
 
   /// The server's node id; 0 before its first welcome.
@@ -134,8 +137,8 @@ final class Endpoint {
 
   /// The error for a call that is larger than the server's largest request; empty if it can be
   /// sent. The server checks everything else, because it knows all of its limits. If a value alone
-  /// is too large, the error names the limit of values, which is the one that the caller has to
-  /// keep.
+  /// is too large, the error gives the limit of values, which is the one that the caller has to
+  /// keep. It names both settings, because raising that limit alone would not help.
   Optional<InvalidRequestException> sizeError(PendingCall<?> call) {
     if (call.size <= maxRequestBytes) {
       return Optional.empty();
@@ -149,7 +152,7 @@ final class Endpoint {
                     new InvalidRequestException(
                         value.field(),
                         value.bytes(),
-                        "0 to " + maxValueBytes + " (limits.max_value_size)"))
+                        "0 to " + maxValueBytes + REQUEST_AND_VALUE_SETTINGS))
             .orElseGet(
                 () ->
                     new InvalidRequestException(
