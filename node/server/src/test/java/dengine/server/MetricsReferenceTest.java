@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.fixtures.Document;
 import io.micrometer.core.instrument.Meter;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,6 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// embedded engine and a replica have.
 final class MetricsReferenceTest {
 
+  private static final Document DOCUMENT =
+      Document.of("docs/metrics.md", MetricsReferenceTest.class);
+
   private static MeteredCluster cluster;
 
   @BeforeAll
@@ -35,19 +40,40 @@ final class MetricsReferenceTest {
 
   @Test
   void theReferenceListsEveryMetricAsItIsScraped() {
-    String head = Document.head("name", "for Prometheus", "type", "unit", "tags", "meaning");
+    String head = Document.head("name", "type", "unit", "tags", "meaning");
     Map<String, String> tables = new LinkedHashMap<>();
     for (String table : List.of("engine", "store", "commands", "service", "services", "process")) {
       tables.put(table, head);
     }
     byName().forEach((name, meter) -> tables.merge(table(name), row(meter), String::concat));
 
-    Document.of("docs/metrics.md", MetricsReferenceTest.class).has("metrics of", tables);
+    DOCUMENT.has("metrics of", tables);
+  }
+
+  @Test
+  void everyPrometheusNameFollowsTheStatedRule() throws IOException {
+    assertThat(Files.readString(DOCUMENT.path()))
+        .containsSubsequence(
+            "Replace each dot with an underscore.",
+            "Append an underscore and the unit, unless the name already ends with it",
+            "For a counter, append `_total`.");
+
+    assertThat(allMeters())
+        .allSatisfy(meter -> assertThat(cluster.family(meter)).isEqualTo(nameByTheRule(meter)));
+  }
+
+  private static String nameByTheRule(Meter meter) {
+    String name = meter.getId().getName().replace('.', '_');
+    String unit = unit(meter);
+    if (!unit.isEmpty() && !name.endsWith("_" + unit)) {
+      name += "_" + unit;
+    }
+    return cluster.type(meter).equals("counter") ? name + "_total" : name;
   }
 
   @Test
   void everyMetricSaysWhatItMeansAndWhoseItIs() {
-    assertThat(cluster.meters())
+    assertThat(allMeters())
         .allSatisfy(
             meter -> {
               assertThat(meter.getId().getDescription()).as(meter.getId().getName()).isNotBlank();
@@ -115,24 +141,31 @@ final class MetricsReferenceTest {
 
   private static Map<String, Meter> byName() {
     Map<String, Meter> meters = new TreeMap<>();
-    Stream.concat(cluster.meters().stream(), cluster.replicaMeters().stream())
-        .forEach(meter -> meters.putIfAbsent(meter.getId().getName(), meter));
+    allMeters().forEach(meter -> meters.putIfAbsent(meter.getId().getName(), meter));
     return meters;
+  }
+
+  private static List<Meter> allMeters() {
+    return Stream.concat(cluster.meters().stream(), cluster.replicaMeters().stream()).toList();
   }
 
   private static List<String> names(List<Meter> meters) {
     return meters.stream().map(meter -> meter.getId().getName()).distinct().sorted().toList();
   }
 
+  private static String unit(Meter meter) {
+    String unit = Objects.requireNonNullElse(meter.getId().getBaseUnit(), "");
+    return unit.isEmpty() && meter.getId().getName().endsWith(".bytes") ? "bytes" : unit;
+  }
+
   private static String row(Meter meter) {
     Meter.Id id = meter.getId();
-    String unit = Objects.requireNonNullElse(id.getBaseUnit(), "");
     return Document.row(
         "`" + id.getName() + "`",
-        "`" + cluster.family(meter) + "`",
         cluster.type(meter),
-        unit.isEmpty() && id.getName().endsWith(".bytes") ? "bytes" : unit,
+        unit(meter),
         id.getTags().stream()
+            .filter(tag -> !tag.getKey().equals("node")) // which every metric has
             .map(tag -> "`" + tag.getKey() + "`")
             .collect(Collectors.joining(", ")),
         Objects.requireNonNullElse(id.getDescription(), ""));

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.fixtures.Document;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -21,11 +24,28 @@ final class ConfigurationReferenceTest {
     for (Setting<?> setting : Settings.ALL) {
       tables.merge(
           section(setting),
-          Document.head("key", "default", "permitted", "meaning", "variable") + row(setting),
+          Document.head("key", "default", "permitted", "meaning") + row(setting),
           (before, unused) -> before + row(setting));
     }
 
     DOCUMENT.has("settings", tables);
+  }
+
+  @Test
+  void everyVariableIsNamedByTheStatedRule() throws IOException {
+    assertThat(Files.readString(DOCUMENT.path()))
+        .contains(
+            "write the full key in upper case, replace each dot with two underscores, and add the"
+                + " prefix `DENGINE__`");
+
+    for (Setting<?> setting : Settings.ALL) {
+      String variable = "DENGINE__" + setting.key().toUpperCase(Locale.ROOT).replace(".", "__");
+      List<String> problems = new ArrayList<>();
+
+      assertThat(ServerConfig.variable(setting.key())).isEqualTo(variable);
+      assertThat(Environment.read(Map.of(variable, "1"), problems)).containsOnlyKeys(setting.key());
+      assertThat(problems).isEmpty();
+    }
   }
 
   @Test
@@ -48,8 +68,7 @@ final class ConfigurationReferenceTest {
         "`" + setting.key().substring(section(setting).length() + 1) + "`",
         setting.defaultValue().map(value -> "`" + setting.type().toml(value) + "`").orElse(""),
         permitted(setting.type()),
-        setting.meaning(),
-        "`" + ServerConfig.variable(setting.key()) + "`");
+        setting.meaning());
   }
 
   // The example says how to write a value, which the text around the tables does once for all.
