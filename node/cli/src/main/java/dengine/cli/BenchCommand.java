@@ -33,7 +33,11 @@ import picocli.CommandLine.Option;
     description = {
       "Measure throughput and latency with 8-byte keys, starting at b0000000, and"
           + " 256-byte values.",
-      "Writes to the cluster at --endpoints."
+      "Writes to the cluster at --endpoints, and does not delete its keys. Do not run it against a"
+          + " production cluster.",
+      "For comparison, it also prints the disk's raw sync rate. It measures that in the directory"
+          + " of the embedded node or of a running 'dengine dev', and otherwise in the working"
+          + " directory."
     })
 final class BenchCommand extends ClusterCommand {
 

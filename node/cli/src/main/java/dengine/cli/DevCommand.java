@@ -85,7 +85,8 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
       names = "--set",
       paramLabel = "KEY=VALUE",
       description =
-          "A setting for all nodes, such as --set raft.persistence.strategy=MemFirst; repeatable.")
+          "A setting for all nodes, such as --set raft.persistence.strategy=MemFirst; repeatable."
+              + " It applies only until this command exits.")
   Map<String, String> settings = new LinkedHashMap<>();
 
   @Option(

@@ -57,7 +57,8 @@ public final class LifecycleCommand extends ClusterCommand {
 
   @Option(
       names = "--ready",
-      description = "Exit as soon as a node is serving. Fail if none is within --timeout.")
+      description =
+          "Exit as soon as a node is serving, or with exit code 5 if none is within --timeout.")
   boolean ready;
 
   @Option(

@@ -132,7 +132,7 @@ public final class MemberCommand {
   @Command(
       name = "replace",
       description = {
-        "Replace a member, running or not, with a new node.",
+        "Replace a member, running or not, with a new node. Returns when the new node is a voter.",
         "Exit code 1: the replacement did not finish within --timeout. It continues in"
             + " the background."
       })

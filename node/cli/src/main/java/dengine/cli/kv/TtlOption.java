@@ -21,7 +21,8 @@ final class TtlOption {
     @Option(
         names = TTL,
         paramLabel = "TIME",
-        description = "Delete the key after this time, such as 500ms, 10s or 48h.")
+        description =
+            "Delete the key after this time, such as 500ms, 10s or 48h. The unit is required.")
     @Nullable String ttl;
 
     @Option(

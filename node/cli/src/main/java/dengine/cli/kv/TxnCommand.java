@@ -39,7 +39,8 @@ import picocli.CommandLine.Parameters;
       "",
       "A condition compares a key's value, version, create or mod (revision), or"
           + " lease, using =, !=, < or >. Values are compared as text, so \"9\" is greater"
-          + " than \"10\". Exit code 1: a condition was false.",
+          + " than \"10\". For a key that does not exist, the version, revisions and lease are 0."
+          + " Exit code 1: a condition was false.",
       "",
       "Operations: put KEY VALUE and touch KEY (which keeps the value) accept --ttl"
           + " TIME or --lease ID; get KEY and delete KEY accept --prefix.",
