@@ -5,12 +5,12 @@ import dengine.engine.spi.MemoryBudget;
 /// The table of every limit that is derived from a node's [MemoryBudget]. Each row is a numerator,
 /// a denominator and, for some, a minimum.
 ///
-/// The shares are independent upper limits, not reservations. `docs/limits.md` says
-/// what happens when each is reached.
+/// The shares are independent upper limits, not reservations. Each comment says what happens when
+/// the share is used up. `docs/limits.md` gives the shares that users size a heap by.
 public enum MemoryShare {
 
   /// Keys, values and indexes of the in-memory store. Superseded records may take another 20 % of
-  /// the budget.
+  /// the budget. At the limit, writes that need more space are rejected.
   DATA(40, 100),
 
   /// The largest quota of the in-memory store, see [#maxDataBytes].
@@ -19,54 +19,73 @@ public enum MemoryShare {
   /// The in-memory store with its superseded records, see [#supersededBytes].
   MAX_DATA_AND_SUPERSEDED(85, 100),
 
-  /// The in-memory store's old and new state together, while it restores a snapshot.
+  /// The in-memory store's old and new state together, while it restores a snapshot. If they do not
+  /// fit, the old state is dropped first.
   DATA_DURING_RESTORE(70, 100),
 
-  /// Leases and the names of their keys, which the RocksDB store keeps on the heap.
+  /// Leases and the names of their keys, which the RocksDB store keeps on the heap. At the limit,
+  /// writes that need more space are rejected.
   ROCKSDB_LEASES(20, 100),
 
-  /// Commands that callers are waiting for.
+  /// Commands that callers are waiting for. At the limit, further writes are rejected. The same
+  /// amount limits the events of one revision that an etcd watch reads from RocksDB; beyond it, the
+  /// watch ends as compacted.
   PENDING_WRITES(1, 8, 16 << 20),
 
-  /// The result of one query or transaction.
+  /// The result of one query or transaction. A query with a larger result is rejected, or truncated
+  /// if it has a limit. A transaction is applied, but its caller gets an unknown outcome.
   RESPONSE(1, 16, 4 << 20),
 
   /// The result of one range read through etcd's protocol, whose clients often do not page. Only
-  /// one read at a time exceeds [#RESPONSE].
+  /// one read at a time exceeds [#RESPONSE]. A read with a larger result is rejected, or truncated
+  /// if it has a limit.
   ETCD_RANGE(1, 6, 4 << 20),
-  /// Unread events in the buffers of all watches.
+
+  /// Unread events in the buffers of all watches. At the limit, the watches that are furthest
+  /// behind end with `BUFFER_OVERFLOW`.
   WATCH_BUFFERS(1, 16),
 
-  /// The registrations of all watches.
+  /// The registrations of all watches. At the limit, further watches are rejected.
   WATCHES(1, 16, 16 << 20),
 
   /// Requests in flight and unread responses on one port. The share is small because a request
-  /// exists about four times: as received, as parsed, in the log, and as sent to peers.
+  /// exists about four times: as received, as parsed, in the log, and as sent to peers. Unread
+  /// events of etcd watches count too. At the limit, reads wait or are rejected.
   REQUESTS(1, 20),
 
-  /// Log entries that have not been applied yet.
+  /// Log entries that have not been applied yet. At the limit, further writes are rejected. The
+  /// share only lowers the default of `raft.backpressure.max_unapplied_size`, which is 64 MiB.
   UNAPPLIED_ENTRIES(1, 32, 4 << 20),
 
-  /// Recent changes that are queued for watches.
+  /// Recent changes that are queued for watches. Watches read older changes from the history. The
+  /// share only lowers the default of `raft.watch.event_queue_bytes`, which is 32 MiB.
   WATCH_HISTORY(1, 32, 1 << 20),
 
-  /// The in-memory store's history, in addition to half of what the data leaves free of [#DATA].
+  /// The in-memory store's history, in addition to half of what the data leaves free of [#DATA]. At
+  /// the limit, the leader compacts the history.
   VERSION_HISTORY(1, 32, 1 << 20),
 
-  /// The most recent log entries, cached for replication.
+  /// The most recent log entries, cached for replication. Older entries are read from disk. The
+  /// share only lowers the default of `raft.backpressure.max_tail_size`, which is 8 MiB.
   LOG_TAIL(1, 64, 1 << 20),
 
-  /// Large range reads that run concurrently. This is a count, not bytes: one per GiB.
+  /// Large range reads that run concurrently. This is a count, not bytes: one per GiB. Further
+  /// reads are queued.
   LARGE_RANGE_READS(1, 1 << 30, 1),
 
   /// Log entries until the next snapshot of a large state. This is a count, and the log's index
-  /// takes 8 to 16 bytes for each.
+  /// takes 8 to 16 bytes for each. It applies only while
+  /// `raft.snapshot.max_log_entries_before_snapshot` has its default value.
   ENTRIES_BETWEEN_SNAPSHOTS(1, 512, 1_000_000),
 
-  /// Requests that are still arriving on one port. A share of [#directBytes].
+  /// Requests that are still arriving on one port. A share of [#directBytes]. At the limit,
+  /// connections wait their turn. Large calls are rejected once more than five connections per MiB
+  /// of the share are waiting.
   ARRIVING_REQUESTS(1, 4),
 
-  /// Watch events that were sent but not read yet. A share of [#directBytes].
+  /// Watch events that were sent but not read yet. A share of [#directBytes]. At the limit, watches
+  /// wait. If the events that are waiting to be sent exceed half of the share, watches with large
+  /// events end with `UNAVAILABLE`.
   EVENTS_IN_FLIGHT(1, 8);
 
   /// Leaves 8 MiB for arriving requests.
