@@ -115,7 +115,7 @@ final class LegacyKeys {
         "raft.membership.zombie", "'dengine status' shows members that do not respond; remove it");
     advice.put(
         "raft.membership.verify_leadership_persistent_timeout",
-        "a leader without a majority steps down within an election timeout; remove it");
+        "a leader without a majority steps down after two election timeouts; remove it");
     advice.put(
         "raft.membership.cluster_healthcheck_probe_service_name",
         "the health check responds for every service name; remove it");
