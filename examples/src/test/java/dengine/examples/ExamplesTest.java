@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ExamplesTest {
 
   private static final Path SOURCES = Path.of("src/main/java/dengine/examples");
+  private static final Path TESTS = Path.of("src/test/java/dengine/examples");
   private static final Pattern JAVA_BLOCK = Pattern.compile("(?s)```java\n(.*?)```");
   private static final String ENDPOINTS = "127.0.0.1:9081,127.0.0.1:9082,127.0.0.1:9083";
 
@@ -32,6 +33,13 @@ final class ExamplesTest {
 
     assertThat(printed).matches("hello at revision [1-9]\\d*\\n");
     assertThat(directory.resolve("data")).isNotEmptyDirectory();
+  }
+
+  @Test
+  @Tag("slow")
+  void seatsExampleKeepsItsHoldAcrossRuns() {
+    assertThat(java("dengine.examples.seats.SeatsExample")).isEqualTo("seat 12 is yours\n");
+    assertThat(java("dengine.examples.seats.SeatsExample")).isEqualTo("seat 12 is taken\n");
   }
 
   @Test
@@ -133,12 +141,13 @@ final class ExamplesTest {
         flat(
             Files.readString(SOURCES.resolve("EmbeddedExample.java"))
                 + Files.readString(SOURCES.resolve("GrpcExample.java"))
-                + Files.readString(SOURCES.resolve("jobs/JobQueue.java"))
-                + Files.readString(SOURCES.resolve("inventory/InventoryExample.java")));
+                + Files.readString(SOURCES.resolve("seats/Seats.java"))
+                + Files.readString(SOURCES.resolve("seats/SeatsExample.java"))
+                + Files.readString(TESTS.resolve("seats/SeatsSimulationTest.java")));
 
     List<String> blocks = JAVA_BLOCK.matcher(readme).results().map(b -> b.group(1)).toList();
 
-    assertThat(blocks).hasSize(4).allSatisfy(block -> assertThat(programs).contains(flat(block)));
+    assertThat(blocks).hasSize(5).allSatisfy(block -> assertThat(programs).contains(flat(block)));
   }
 
   @Test
