@@ -24,6 +24,8 @@ import org.jetbrains.annotations.ApiStatus;
 public final class StateOutput {
 
   /// The first version of the state machine whose snapshots consist of parts.
+  ///
+  /// @hidden
   public static final int PARTS_VERSION = 5;
 
   /// Version byte of the format, and that of a state with leases.

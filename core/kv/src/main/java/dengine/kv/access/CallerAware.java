@@ -5,6 +5,9 @@ import dengine.api.Client;
 import java.util.function.Consumer;
 
 /// An engine client that can also act with the permissions of a remote caller.
+///
+/// @hidden
+@SuppressWarnings("InvalidBlockTag")
 public interface CallerAware {
 
   /// A client with the permissions of this caller. Closing it does nothing.
