@@ -90,25 +90,9 @@ lint() {
   rm -rf ./*/*/target/lint/{reports,maven-javadoc-plugin-stale-data.txt}
   JAVA_HOME=$jdk MAVEN_OPTS="${MAVEN_OPTS:-} $opens -XX:+UseSerialGC -Xmn512m --sun-misc-unsafe-memory-access=allow" \
     mvn -B -ntp -Plint,peers --projects '!sdk/bom' test-compile javadoc:javadoc-no-fork
-  check_documented_types
-}
-
-# The Javadoc has a page for every stable and extension type, and for no internal one.
-check_documented_types() {
-  local module source type pages expected
-  for module in sdk/* core/* node/* testing/testkit; do
-    [ -d "$module/src/main/java" ] || continue
-    for source in $(grep -rl '^public ' "$module/src/main/java"); do
-      type=${source#*/src/main/java/}
-      # The type's own page, and those of its nested types.
-      pages=$(find "$module/target/lint/reports" -path "*/${type%.java}.*html" 2>/dev/null) || true
-      expected=yes
-      ! grep -qx '@ApiStatus.Internal' "$source" "${source%/*}/package-info.java" || expected=
-      [ -z "$pages" ] || [ -n "$expected" ] ||
-        fail "$source is internal, but has a Javadoc page. Add @hidden to it and its nested types, or add its package to excludePackageNames in pom.xml"
-      [ -n "$pages" ] || [ -z "$expected" ] || fail "$source is not internal, but has no Javadoc page"
-    done
-  done
+  dist/check-javadoc ./*/*/target/lint/reports
+  # The Javadoc of all modules together, which also requires a comment on every type and member in it.
+  dist/javadoc
 }
 
 # The launcher from a folder and through a link, as it is installed; and its refusal of a Java that is too old.
@@ -183,7 +167,7 @@ runbooks() {
   dist/check-runbooks
 }
 
-# The README's program, the test kit and a failover on a JDK for Windows, under Wine.
+# The embedded example, the test kit and a failover on a JDK for Windows, under Wine.
 windows() {
   provide_archive
   dist/check-windows
@@ -193,10 +177,17 @@ windows() {
 applications() {
   local java21
   java21=$(provide_java21) || skip "no JDK 21"
-  PATH=$tools/gradle/bin:$PATH
-  # Without Gradle, the check runs everything else and then reports the skip.
-  [ -x "$tools/gradle/bin/gradle" ] || conda_install gradle 'gradle>=9.1' || true
+  provide_gradle
   dist/check-applications "$java21"
+}
+
+# A signed release in a local repository, and the examples built against it with Maven and Gradle.
+publication() {
+  provide_gradle
+  # The check reports the skip if GnuPG is still missing.
+  command -v gpg >/dev/null || apt_install gnupg || true
+  command -v gpgv >/dev/null || apt_install gpgv || true
+  dist/check-publication
 }
 
 # An application's own state machine, as processes with TLS that are killed, replaced, upgraded and restored under load.
@@ -365,6 +356,12 @@ provide_go() {
   PATH=$PATH:$tools/go/go/bin
   mkdir -p "$tools"
   (flock 9 && { command -v go >/dev/null || conda_install go 'go>=1.26'; }) 9>"$tools/go.lock" || skip "no Go"
+}
+
+# Without Gradle, the checks run everything else and then report the skip.
+provide_gradle() {
+  PATH=$tools/gradle/bin:$PATH
+  [ -x "$tools/gradle/bin/gradle" ] || conda_install gradle 'gradle>=9.1' || true
 }
 
 provide_java21() {

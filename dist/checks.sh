@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by the checks in this folder and in testing/etcd-clients. The caller defines `scratch`, the folder of what it writes.
+# Sourced by the scripts in this folder and in testing/etcd-clients. The caller defines `scratch`, the folder of what it writes.
 
 say() {
   printf '%s: %3d s  %s\n' "${0##*/}" $SECONDS "$*"
@@ -33,4 +33,30 @@ property() {
 # port <number>: one that is free as a rule, and not that of another check which runs.
 port() {
   echo $((20000 + $$ % 10000 + $1))
+}
+
+# copy_sources <project>: into $scratch/sources, without any build.
+copy_sources() {
+  mkdir "$scratch/sources"
+  tar --create --directory "$1" --exclude=target --exclude=.git . | tar --extract --directory "$scratch/sources"
+}
+
+# The directories of the modules that a release contains, below the current directory.
+published_modules() {
+  local pom
+  for pom in */*/pom.xml; do
+    [[ $pom == dist/* ]] || grep -q '<maven.deploy.skip>true' "$pom" || dirname "$pom"
+  done
+}
+
+# is_internal <source file>: whether the type or its package is annotated as internal.
+is_internal() {
+  grep -qsx '@ApiStatus.Internal' "$1" "${1%/*}/package-info.java"
+}
+
+# broken_links <Markdown file>: prints its relative links to files that do not exist.
+broken_links() {
+  local link
+  sed -E '/^ *```/,/^ *```/d; s/`[^`]*`/code/g' "$1" | { grep -oE '\]\([^):[:space:]]+\)' || true; } | sed 's/^](//; s/)$//' |
+    while read -r link; do [ -e "${1%/*}/${link%%#*}" ] || echo "$link"; done
 }

@@ -112,14 +112,6 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <configuration>
-          <!-- Dependencies go on the class path: on the module path, two modules cannot have the package dengine.storage. -->
-          <legacyMode>true</legacyMode>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <!-- What testing/testkit/run puts on the class path. -->
