@@ -41,8 +41,8 @@ final class RatisNodes implements Nodes {
           "raft.server.rpc.timeout.max", "1d");
 
   /// Settings for throughput that keep every acknowledged command on the disks of a majority.
-  /// `docs/performance.md` explains each. `async-flush` stays off, because it can advance the flush
-  /// index past entries that were written after the sync began.
+  /// `testing/bench/README.md` explains each. `async-flush` stays off, because it can advance the
+  /// flush index past entries that were written after the sync began.
   private static final Map<String, String> TUNING =
       Map.of(
           "raft.client.async.outstanding-requests.max", "10000",
