@@ -630,6 +630,8 @@
             <quiet>true</quiet>
             <detectJavaApiLink>false</detectJavaApiLink>
             <notimestamp>true</notimestamp>
+            <!-- That list would name the deprecated members of hidden types. -->
+            <nodeprecatedlist>true</nodeprecatedlist>
             <additionalJOptions>
               <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
               <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>

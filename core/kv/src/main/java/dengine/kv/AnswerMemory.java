@@ -21,7 +21,6 @@ public final class AnswerMemory {
   /// counts as its key, its value and [#ENTRY_BYTES].
   ///
   /// @deprecated ignores the node's budget; [KeyValueStore#memoryBudget] determines the real limit
-  /// @hidden
   @Deprecated(since = "0.3.0")
   public static final long MOST = MemoryShare.RESPONSE.of(MemoryBudget.wholeHeap());
 

@@ -72,7 +72,6 @@ public final class RangeCollector implements RecordVisitor {
   /// Creates a collector that rejects the query if its result is too large.
   ///
   /// @deprecated ignores the node's memory budget; use [KeyValueStore#query] instead
-  /// @hidden
   @Deprecated(since = "0.3.0")
   public RangeCollector(RangeQuery query) {
     this(query, Limits.LARGEST_RESPONSE, AnswerMemory.MOST);

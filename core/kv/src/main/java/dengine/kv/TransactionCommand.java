@@ -87,7 +87,6 @@ public record TransactionCommand(Transaction transaction) {
   /// @param ofCommand the growth for an encoded [Command]
   /// @param ofLeasedKey the growth if a key of this length is attached to a lease
   /// @deprecated It ignores the values that a touch rewrites. Use [KeyValueStore#growth].
-  /// @hidden
   @Deprecated
   public static long growth(
       byte[] encoded, ToLongFunction<byte[]> ofCommand, IntToLongFunction ofLeasedKey) {
