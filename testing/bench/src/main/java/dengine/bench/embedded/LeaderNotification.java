@@ -11,19 +11,15 @@ import dengine.bench.measure.Latencies;
 import dengine.bench.measure.Report;
 import dengine.embedded.EmbeddedEngine;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeoutException;
-import org.HdrHistogram.Histogram;
 
 /// How soon a lifecycle listener learns that its node has become the leader. Three nodes transfer
 /// leadership in a circle.
 ///
-/// A state has no timestamp, so a thread polls [Lifecycle#state] to see when it changes. That
-/// thread can be late too, which makes the delay look shorter. The time since the transfer was
-/// requested is therefore reported as well: it includes the election, and is an upper bound.
+/// A state has no timestamp, so the time starts when the transfer is requested. It includes the
+/// election, and is an upper bound.
 final class LeaderNotification {
 
   private final InProcessCluster cluster;
-  private final Histogram sinceRequest = new Histogram(3);
 
   private LeaderNotification(InProcessCluster cluster) {
     this.cluster = cluster;
@@ -32,16 +28,15 @@ final class LeaderNotification {
   static void run(BenchOptions options, Report report) throws Exception {
     try (InProcessCluster cluster = InProcessCluster.start(options)) {
       // Elections are slow, so the JIT compiler needs longer than for other operations.
-      Latencies.during(options.warmUp().multipliedBy(2), new LeaderNotification(cluster)::transfer);
-      LeaderNotification measured = new LeaderNotification(cluster);
+      LeaderNotification nodes = new LeaderNotification(cluster);
+      Latencies.during(options.warmUp().multipliedBy(2), nodes::transfer);
       report.add(
-          "new leader: state change until its listener runs",
-          Latencies.during(options.measuredTime(), measured::transfer));
-      report.add("new leader: transfer request until its listener runs", measured.sinceRequest);
+          "new leader: transfer request until its listener runs",
+          Latencies.during(options.measuredTime(), nodes::transfer));
     }
   }
 
-  /// Returns by how many nanoseconds the listener was later than the polling thread.
+  /// Returns the nanoseconds until the listener has run.
   private long transfer() throws Exception {
     EmbeddedEngine leader = cluster.node(cluster.node(1).waitReady(PATIENCE).id());
     long term = leader.lifecycle().await(NodeState::isLeader, PATIENCE).term();
@@ -57,20 +52,12 @@ final class LeaderNotification {
             })) {
       long requested = System.nanoTime();
       CompletableFuture<Void> transferred = leader.node().transferLeadership(next.nodeId());
-      while (!lifecycle.state().isLeader() && !transferred.isCompletedExceptionally()) {
-        if (System.nanoTime() - requested > PATIENCE.toNanos()) {
-          throw new TimeoutException("node " + next.nodeId() + " does not become leader");
-        }
-        Thread.onSpinWait();
-      }
-      long changed = System.nanoTime();
       transferred.get(PATIENCE.toNanos(), NANOSECONDS);
       long heard = notified.get(PATIENCE.toNanos(), NANOSECONDS);
-      sinceRequest.recordValue(heard - requested);
       for (int id = 1; id <= 3; id++) {
         cluster.node(id).lifecycle().await(now -> now.isServing() && now.term() > term, PATIENCE);
       }
-      return Math.max(0, heard - changed);
+      return heard - requested;
     }
   }
 }

@@ -4,6 +4,7 @@ import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -16,13 +17,13 @@ final class OpenWatches implements AutoCloseable {
   private final AtomicReference<WatchEvent.@Nullable Canceled> canceled = new AtomicReference<>();
 
   /// Opens `count` watches, whose listeners call `onChange` for each put or delete.
-  OpenWatches(int count, IntFunction<Watch> open, Runnable onChange) {
+  OpenWatches(int count, IntFunction<Watch> open, Consumer<WatchEvent.Change> onChange) {
     watches = IntStream.range(0, count).mapToObj(open).toList();
     for (Watch watch : watches) {
       watch.listen(
           event -> {
             switch (event) {
-              case WatchEvent.Change _ -> onChange.run();
+              case WatchEvent.Change change -> onChange.accept(change);
               case WatchEvent.Canceled last -> canceled.set(last);
               case WatchEvent.Progress _ -> {}
             }

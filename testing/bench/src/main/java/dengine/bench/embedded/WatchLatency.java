@@ -49,7 +49,7 @@ final class WatchLatency {
 
   private void measure(BenchOptions options, Report report) throws Exception {
     try (var _ =
-        new OpenWatches(watches, _ -> client.watch(KEY, WatchOptions.DEFAULT), this::onChange)) {
+        new OpenWatches(watches, _ -> client.watch(KEY, WatchOptions.DEFAULT), _ -> onChange())) {
       Latencies.during(options.warmUp(), this::putAndAwaitEvents);
       report.add(
           "put until the last event, page cache, watches of the key: " + watches,

@@ -35,7 +35,7 @@ final class EmbeddedLatencyTest {
 
     assertThat(dir).isEmptyDirectory();
     List<String> rows = rows(dir);
-    assertThat(rows).filteredOn(row -> row.matches(".*" + MEDIAN_AND_P99)).hasSize(12);
+    assertThat(rows).filteredOn(row -> row.matches(".*" + MEDIAN_AND_P99)).hasSize(11);
     assertThat(rows).filteredOn(row -> row.startsWith("| durable puts")).hasSize(5);
     assertThat(rows).anyMatch(row -> row.startsWith("| heap per idle watch"));
   }
