@@ -13,7 +13,7 @@ final class SeatsExample {
 
   public static void main(String[] arguments) {
     try (var node = ServiceReplica.start(EngineConfig.of(Path.of("data")), Seats.SERVICE)) {
-      node.submit(new Hold(12)); // applied exactly once, from any node or a remote ReplicaClient
+      node.submit(new Hold(12)); // works on any node, and is never applied twice
       System.out.println("seat 12 is yours");
     } catch (CommandRejectedException taken) {
       System.out.println(taken.getMessage());
