@@ -7,6 +7,7 @@ package dengine.server.config;
 /// @param learner whether the node receives the log without having a vote
 public record ClusterMember(int id, HostPort address, boolean learner) {
 
+  /// Throws [IllegalArgumentException] if `id` is less than 1.
   public ClusterMember {
     if (id < 1) {
       throw new IllegalArgumentException("id = " + id + ", permitted: 1 or more");

@@ -9,6 +9,8 @@ public final class ConfigException extends RuntimeException {
   private static final long serialVersionUID = 1L;
   private final transient List<String> problems;
 
+  /// Creates an exception whose message lists the problems.
+  ///
   /// @param problems at least one line, each self-contained
   public ConfigException(List<String> problems) {
     super(String.join(System.lineSeparator(), problems));

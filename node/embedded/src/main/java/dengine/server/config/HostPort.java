@@ -8,6 +8,8 @@ package dengine.server.config;
 ///     port
 public record HostPort(String host, int port) {
 
+  /// Throws [IllegalArgumentException] if the host is blank or contains whitespace or a slash, or
+  /// if the port is not between 0 and 65535.
   public HostPort {
     if (host.isBlank() || host.chars().anyMatch(c -> Character.isWhitespace(c) || c == '/')) {
       throw new IllegalArgumentException("not a host name: \"" + host + "\"");

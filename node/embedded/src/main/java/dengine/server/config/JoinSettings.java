@@ -10,6 +10,7 @@ import java.util.List;
 /// @param replaces the id of the member to remove when this node becomes a voter; 0 for none
 /// @param timeout how long the node waits to be accepted before startup fails
 public record JoinSettings(List<HostPort> seeds, boolean readOnly, int replaces, Duration timeout) {
+  /// Makes an unmodifiable copy of `seeds`.
   public JoinSettings {
     seeds = List.copyOf(seeds);
   }

@@ -69,6 +69,7 @@ public record ServerConfig(
     boolean keepsHistory,
     VersionHistory.Bounds history) {
 
+  /// Makes unmodifiable copies of the lists.
   public ServerConfig {
     members = List.copyOf(members);
     effective = List.copyOf(effective);
