@@ -21,7 +21,7 @@ keep_downloads() {
   for folder in "$scratch"/m2/* "$scratch"/m2/io/*; do
     case $folder in
       "$scratch/m2/io" | "$scratch/m2/io/dengine") ;;
-      *) [ -L "$folder" ] || [ ! -d "$folder" ] || mv -n "$folder" "$downloads${folder#"$scratch/m2"}" ;;
+      *) [ -L "$folder" ] || [ ! -d "$folder" ] || mv -nT "$folder" "$downloads${folder#"$scratch/m2"}" || true ;;
     esac
   done
 }

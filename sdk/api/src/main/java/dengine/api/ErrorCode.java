@@ -48,7 +48,7 @@ public enum ErrorCode {
   RETRY_REQUIRED(4008),
   /// A watch was canceled because its consumer fell behind.
   WATCH_BUFFER_OVERFLOW(5001),
-  /// The client or engine is closed, or the server hit an internal error.
+  /// An internal error of the server. In Java, [ClosedException] also reports it.
   GENERAL(8888),
   /// A failure that has no other code.
   UNCATEGORIZED(9999);
