@@ -1,6 +1,8 @@
 package dengine.machine.session;
 
-import java.nio.ByteBuffer;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /// A submitted command as it is stored in the log: `magic:2 tag:4 requiredVersion:4 session:8
@@ -22,9 +24,18 @@ public record Envelope(
   /// No command of the key-value store begins with the first byte. The second is the format.
   private static final short MAGIC = (short) 0xd701;
 
+  // Every node reads each envelope several times, and a ByteBuffer would be allocated each time.
+  private static final VarHandle SHORTS = view(short[].class);
+  private static final VarHandle INTS = view(int[].class);
+  private static final VarHandle LONGS = view(long[].class);
+
+  private static VarHandle view(Class<?> type) {
+    return MethodHandles.byteArrayViewVarHandle(type, ByteOrder.BIG_ENDIAN);
+  }
+
   /// Whether a command in the log has an envelope.
   public static boolean isIn(byte[] command) {
-    return command.length >= BYTES && ByteBuffer.wrap(command).getShort() == MAGIC;
+    return command.length >= BYTES && (short) SHORTS.get(command, 0) == MAGIC;
   }
 
   /// Reads the envelope of a command.
@@ -34,9 +45,13 @@ public record Envelope(
     if (!isIn(command)) {
       throw new IllegalArgumentException("the command was not submitted through a Replica");
     }
-    ByteBuffer in = ByteBuffer.wrap(command).position(Short.BYTES);
     return new Envelope(
-        in.getInt(), in.getInt(), in.getLong(), in.getLong(), in.getLong(), in.getLong());
+        (int) INTS.get(command, 2),
+        (int) INTS.get(command, 6),
+        (long) LONGS.get(command, 10),
+        (long) LONGS.get(command, 18),
+        (long) LONGS.get(command, 26),
+        (long) LONGS.get(command, 34));
   }
 
   /// The application's bytes in a command that has an envelope.
@@ -46,14 +61,13 @@ public record Envelope(
 
   /// Writes this envelope over the first [#BYTES] of a command.
   public void writeInto(byte[] command) {
-    ByteBuffer.wrap(command)
-        .putShort(MAGIC)
-        .putInt(tag)
-        .putInt(requiredVersion)
-        .putLong(session)
-        .putLong(number)
-        .putLong(oldestPending)
-        .putLong(since);
+    SHORTS.set(command, 0, MAGIC);
+    INTS.set(command, 2, tag);
+    INTS.set(command, 6, requiredVersion);
+    LONGS.set(command, 10, session);
+    LONGS.set(command, 18, number);
+    LONGS.set(command, 26, oldestPending);
+    LONGS.set(command, 34, since);
   }
 
   Envelope withSince(long index) {

@@ -61,6 +61,8 @@ final class SessionTable {
   /// The last session in [#recency], if known. Consecutive commands often share it.
   private @Nullable Session newest;
 
+  private long newestId;
+
   /// The last index at which any evicted session was used.
   private long evictedUpTo;
 
@@ -69,9 +71,9 @@ final class SessionTable {
   }
 
   /// Decides about the command at this index, and records it.
-  @SuppressWarnings("ReferenceEquality")
   Verdict admit(Envelope command, long index) {
-    Session session = sessions.get(command.session());
+    boolean sameAsLast = newest != null && newestId == command.session();
+    Session session = sameAsLast ? newest : sessions.get(command.session());
     if (command.since() < (session == null ? evictedUpTo : session.horizon)) {
       return Verdict.EXPIRED;
     }
@@ -81,8 +83,9 @@ final class SessionTable {
       sessions.put(command.session(), session);
     }
     session.lastUsed = index;
-    if (session != newest) {
+    if (!sameAsLast) {
       newest = session;
+      newestId = command.session();
       recency.addLast(command.session());
     }
     return session.add(command.number(), command.oldestPending())
