@@ -102,7 +102,9 @@ class SettingPropertiesTest {
       return "127.0.0.1:"; // nothing listens there
     }
     if (replica) {
-      return "applies only to the key-value store";
+      return key.equals("cluster.serve_clients")
+          ? "a Replica serves no remote callers"
+          : "applies only to the key-value store";
     }
     return key.equals("storage.state_machine") ? "dengine-rocksdb" : "(an engine must honor it)";
   }
