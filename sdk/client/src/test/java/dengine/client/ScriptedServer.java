@@ -21,6 +21,11 @@ import dengine.proto.v1.Welcome;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -28,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
@@ -56,6 +62,7 @@ final class ScriptedServer implements AutoCloseable {
   private final ScriptedCluster cluster;
   private final int port = TestPorts.port();
   private Server server;
+  private EventLoopGroup loop;
 
   ScriptedServer(int id, ScriptedCluster cluster) throws IOException {
     this.id = id;
@@ -65,8 +72,14 @@ final class ScriptedServer implements AutoCloseable {
 
   /// Starts, at the port it had before.
   void start() throws IOException {
+    loop =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("scripted-server", true), NioIoHandler.newFactory());
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+            .channelType(NioServerSocketChannel.class)
+            .bossEventLoopGroup(loop)
+            .workerEventLoopGroup(loop)
             .addService(new Sessions())
             .build()
             .start();
@@ -76,6 +89,8 @@ final class ScriptedServer implements AutoCloseable {
   void kill() throws InterruptedException {
     server.shutdownNow();
     server.awaitTermination();
+    // A closed channel keeps its port until its selector has run again, or is closed.
+    loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).await();
   }
 
   int port() {
@@ -89,6 +104,7 @@ final class ScriptedServer implements AutoCloseable {
   @Override
   public void close() {
     server.shutdownNow();
+    var unused = loop.shutdownGracefully();
   }
 
   /// What a healthy node does.
