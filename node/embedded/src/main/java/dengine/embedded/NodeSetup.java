@@ -171,11 +171,12 @@ final class NodeSetup {
       shutdown = new EngineShutdown(node, operations, snapshotAtStop);
       N started = contents.attach(host(located, node, network, shutdown, operations));
       shutdown.watch(started);
-      LeaderChangeLogger.follow(started, network);
       if (asksToJoin) {
         started.host().cluster().joined(cluster.join(located, node, engine, network));
       }
       serve(started, operations, port);
+      // Last, because scripts wait for the first leader in the log and then send requests.
+      LeaderChangeLogger.follow(started, network);
       return started;
     } catch (Throwable failure) {
       if (node == null) {

@@ -37,8 +37,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -83,6 +85,31 @@ final class HttpEndpointsTest {
         .contains("dengine_raft_leading{node=\"1\"} 1.0", "dengine_node_serving{node=\"1\"} 1.0");
     assertThat(metrics.headers().firstValue("Content-Type").orElseThrow())
         .isEqualTo("text/plain; version=0.0.4; charset=utf-8");
+  }
+
+  @Test
+  void aNodeServesRequestsByTheTimeItLogsALeader() {
+    String address = TestPorts.address();
+    HttpRequest scrape =
+        HttpRequest.newBuilder(URI.create("http://" + address + "/metrics")).build();
+    CompletableFuture<Integer> status = new CompletableFuture<>();
+    Logger leaders = Logger.getLogger("dengine.embedded.LeaderChangeLogger");
+    leaders.setFilter(
+        line -> {
+          // Nodes of earlier tests may still log that they have lost their leader.
+          if (line.getParameters()[0].equals("77")) {
+            status.complete(
+                http.sendAsync(scrape, HttpResponse.BodyHandlers.ofString()).join().statusCode());
+          }
+          return true;
+        });
+    try {
+      start(77, config(77).set("monitoring.http_address", address));
+
+      assertThat(status).succeedsWithin(LONG).isEqualTo(200);
+    } finally {
+      leaders.setFilter(null);
+    }
   }
 
   @Test
