@@ -433,7 +433,8 @@ public final class GrpcTransport implements Transport {
       stopLoops().await(2 * CLOSE_GRACE_MILLIS);
     } catch (InterruptedException e) {
       dialled.close();
-      Future<?> unused = stopLoops();
+      // The port is free only once the loops have closed their selectors.
+      stopLoops().awaitUninterruptibly(2 * CLOSE_GRACE_MILLIS);
       Thread.currentThread().interrupt();
     }
   }

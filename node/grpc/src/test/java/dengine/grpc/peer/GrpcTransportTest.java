@@ -282,6 +282,21 @@ final class GrpcTransportTest {
     }
   }
 
+  @Test
+  void anInterruptedCloseReleasesThePort() throws Exception {
+    int port = TestPorts.port();
+    for (int round = 0; round < 20; round++) {
+      GrpcTransport one = listen(TransportOptions.of("127.0.0.1:" + port, CLUSTER, 1));
+
+      Thread.currentThread().interrupt();
+      one.close();
+
+      assertThat(Thread.interrupted()).isTrue();
+      assertThatCode(() -> new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close())
+          .doesNotThrowAnyException();
+    }
+  }
+
   /// [ReconnectTest] checks how soon.
   @Test
   void aNodeThatReturnsIsReachedAgain() throws Exception {
