@@ -175,8 +175,7 @@ final class NodeSetup {
         started.host().cluster().joined(cluster.join(located, node, engine, network));
       }
       serve(started, operations, port);
-      // Last, because scripts wait for the first leader in the log and then send requests.
-      LeaderChangeLogger.follow(started, network);
+      LeaderChangeLogger.follow(started, network); // last, because scripts wait for its first line
       return started;
     } catch (Throwable failure) {
       if (node == null) {
