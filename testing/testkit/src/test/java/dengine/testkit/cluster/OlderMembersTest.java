@@ -53,7 +53,7 @@ final class OlderMembersTest {
     Client client = start(true);
 
     await()
-        .ignoreException(ClusterUnavailableException.class)
+        .ignoreExceptionsInstanceOf(ClusterUnavailableException.class)
         .until(() -> client.commit(TRANSACTION).succeeded());
 
     assertThat(engines.getFirst().node().replicas().version()).isEqualTo(ClusterVersion.OLDEST);
