@@ -53,6 +53,7 @@ public class InterleavedReadsTest {
                     RecordLayout.class.getName(),
                     ByteHash.class.getName(),
                     EncodedCommand.class.getName(),
+                    "dengine.kv.command.Output",
                     StateDigest.class.getName(),
                     StateOutput.class.getName(),
                     StateInput.class.getName())
