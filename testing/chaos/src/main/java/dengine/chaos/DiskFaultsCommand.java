@@ -184,13 +184,29 @@ final class DiskFaultsCommand implements Callable<Integer> {
       int node = chooseNode(ofLeader);
       SyscallInjection.Fault fault = round.fault(random);
       int code;
-      try (SyscallInjection _ = cluster.inject(node, fault)) {
-        code = cluster.awaitEnd(node, PATIENCE);
+      while (true) {
+        try (SyscallInjection injection = cluster.inject(node, fault)) {
+          if (!isHarmless(fault, injection)) {
+            code = cluster.awaitEnd(node, PATIENCE);
+            break;
+          }
+        }
+        fault = round.fault(random);
       }
       requireServing();
       restart(node);
       report(fault.toString(), ofLeader, node, "ended with " + code);
       requireExitCode(code, round.exitCode().orElseThrow());
+    }
+
+    /// A node keeps running if it cannot update `COMMITTED`, which no acknowledgement depends on.
+    private static boolean isHarmless(SyscallInjection.Fault fault, SyscallInjection injection)
+        throws IOException {
+      if (!fault.action().startsWith("error=")) {
+        return false;
+      }
+      Await.await("a failed system call", PATIENCE).until(() -> injection.changedCalls() > 0);
+      return injection.hasFailedCallOn("COMMITTED");
     }
 
     private static void requireExitCode(int code, int expected) {

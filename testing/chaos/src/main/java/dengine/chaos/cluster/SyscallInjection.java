@@ -37,11 +37,17 @@ public final class SyscallInjection implements AutoCloseable {
 
   /// @param log the file that strace writes the traced calls to
   static SyscallInjection into(long pid, Fault fault, Path log) {
+    try {
+      Files.deleteIfExists(log); // of an earlier injection
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     ChildProcess tracer =
         Launcher.program(
                 "strace",
                 "--follow-forks",
                 "--quiet=all",
+                "--decode-fds=path",
                 "--output=" + log,
                 "--trace=" + fault.calls(),
                 "--inject=" + fault.calls() + ":" + fault.action() + ":when=" + fault.when(),
@@ -61,7 +67,7 @@ public final class SyscallInjection implements AutoCloseable {
     } catch (UncheckedIOException absent) {
       return Optional.of("no strace on the path");
     } finally {
-      Files.delete(log);
+      Files.deleteIfExists(log);
       Files.deleteIfExists(Path.of(log + ".err"));
     }
   }
@@ -69,6 +75,13 @@ public final class SyscallInjection implements AutoCloseable {
   /// How many calls were changed so far.
   public long changedCalls() throws IOException {
     return changedCalls(log);
+  }
+
+  /// Whether a call on a file with this name was made to fail.
+  public boolean hasFailedCallOn(String file) throws IOException {
+    try (Stream<String> lines = Files.lines(log)) {
+      return lines.anyMatch(line -> line.contains("(INJECTED)") && line.contains("/" + file + ">"));
+    }
   }
 
   /// @param log strace's output; the file appears when strace has attached
