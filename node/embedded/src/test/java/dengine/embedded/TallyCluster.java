@@ -104,7 +104,8 @@ final class TallyCluster implements AutoCloseable {
               .set("cluster.initial_cluster", members)
               .set("cluster.listen_address", directAddress(id))
               .set("cluster.db_root_dir", directory.resolve("data-" + id).toString())
-              .set("cluster.serve_clients", "true");
+              .set("cluster.serve_clients", "true")
+              .set("raft.general_raft_timeout_duration_in_ms", PATIENCE.toSeconds() + "s");
       settings.forEach(config::set);
       nodes.add(
           ServiceReplica.builder(config.build(), SERVICE)
