@@ -46,6 +46,7 @@ final class DiskFaultsCommand implements Callable<Integer> {
 
   private static final long TMPFS_BYTES = 512L << 20;
   private static final int MAX_CALL = 200;
+  private static final int MAX_ATTEMPTS = 10;
   private static final String SYNCS = "fdatasync,fsync";
   private static final int SLOW_SECONDS = 5;
 
@@ -184,13 +185,14 @@ final class DiskFaultsCommand implements Callable<Integer> {
       int node = chooseNode(ofLeader);
       SyscallInjection.Fault fault = round.fault(random);
       int code;
-      while (true) {
+      for (int attempt = 1; ; attempt++) {
         try (SyscallInjection injection = cluster.inject(node, fault)) {
-          if (!isHarmless(fault, injection)) {
+          if (attempt == MAX_ATTEMPTS || !isHarmless(fault, injection)) {
             code = cluster.awaitEnd(node, PATIENCE);
             break;
           }
         }
+        System.out.printf("%s, node %d: only COMMITTED was affected%n", fault, node);
         fault = round.fault(random);
       }
       requireServing();
@@ -206,7 +208,7 @@ final class DiskFaultsCommand implements Callable<Integer> {
         return false;
       }
       Await.await("a failed system call", PATIENCE).until(() -> injection.changedCalls() > 0);
-      return injection.hasFailedCallOn("COMMITTED");
+      return injection.hasFailedOnly("COMMITTED");
     }
 
     private static void requireExitCode(int code, int expected) {

@@ -77,10 +77,12 @@ public final class SyscallInjection implements AutoCloseable {
     return changedCalls(log);
   }
 
-  /// Whether a call on a file with this name was made to fail.
-  public boolean hasFailedCallOn(String file) throws IOException {
+  /// Whether all calls that were made to fail so far were on a file with this name.
+  public boolean hasFailedOnly(String file) throws IOException {
     try (Stream<String> lines = Files.lines(log)) {
-      return lines.anyMatch(line -> line.contains("(INJECTED)") && line.contains("/" + file + ">"));
+      return lines
+          .filter(line -> line.contains("(INJECTED)"))
+          .allMatch(line -> line.contains("/" + file + ">"));
     }
   }
 
