@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.engine.ReplicaStatus.State;
 import dengine.engine.spi.DigestMismatchException;
+import dengine.raft.MembershipChange;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -172,6 +173,26 @@ final class RepairTest extends SumsFixture {
 
     until(() -> onLeader(Node::id) != rotten);
     assertThat(stateOf(rotten, rotten)).isEqualTo(State.DIVERGED);
+  }
+
+  @Test
+  @Tag("slow")
+  void theLastHealthyVoterKeepsItsVote() {
+    startWith(5);
+    int down = follower();
+    nodes.remove(down).close();
+    int rotten = onLeader(Node::id);
+    int healthy = 6 - down - rotten;
+    sums.get(rotten).failsRecount = true;
+    assertThatThrownBy(() -> nodes.get(rotten).snapshot().join())
+        .hasCauseInstanceOf(DigestMismatchException.class);
+    until(() -> onLeader(Node::id) == healthy && stateOf(rotten, healthy) == State.DIVERGED);
+    write("0");
+
+    MembershipChange change = new MembershipChange.Remove(List.of(down, healthy));
+
+    assertThatThrownBy(() -> onLeader(node -> node.changeMembership(change, LONG)))
+        .hasMessageContaining("the new voters [" + rotten + "] have diverged");
   }
 
   @Test

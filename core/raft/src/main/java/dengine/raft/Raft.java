@@ -3,6 +3,7 @@ package dengine.raft;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jetbrains.annotations.ApiStatus;
@@ -167,6 +168,12 @@ public final class Raft {
   /// caller transfers leadership, because only it knows which other voters are healthy.
   public void setQuarantined(boolean quarantined) {
     state.setQuarantined(quarantined);
+  }
+
+  /// Sets the members, possibly including this node, whose state is known to be wrong or missing. A
+  /// leader rejects a change that would leave only such voters (rule M14).
+  public void setUnhealthy(Set<Integer> members) {
+    reconfiguration.setUnhealthy(members);
   }
 
   /// Sets by how many bytes a leader's log may grow while its compaction waits for peers that are

@@ -3,6 +3,7 @@ package dengine.raft;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// Cluster membership changes by a leader (§6; thesis chapter 4). There is one change at a time,
@@ -21,6 +22,9 @@ final class Reconfiguration {
   private ClusterVersion permitted = ClusterVersion.OLDEST;
 
   private boolean upgradeHeld;
+
+  /// See [Raft#setUnhealthy].
+  private Set<Integer> unhealthy = Set.of();
 
   Reconfiguration(RaftState state, Replication replication) {
     this.state = state;
@@ -141,8 +145,7 @@ final class Reconfiguration {
             && state.now() - peer.lastContact() < 2 * state.options().electionTimeout().toNanos());
   }
 
-  /// Why this change is rejected; empty if it is not. After the change a majority of the voters
-  /// must respond and hold the log (rules M7, M8).
+  /// Why this change is rejected; empty if it is not (rules M7, M8, M14).
   private Optional<Refusal> checkChange(
       Role.Leader leader, Membership current, Membership next, MembershipChange change) {
     if (change instanceof MembershipChange.Add(int id, Membership.Member wanted)) {
@@ -161,6 +164,11 @@ final class Reconfiguration {
     if (next.voters().equals(current.voters())) {
       return Optional.empty();
     }
+    return checkQuorum(leader, current, next).or(() -> checkHealth(current, next));
+  }
+
+  /// After the change a majority of the voters must respond and hold the log.
+  private Optional<Refusal> checkQuorum(Role.Leader leader, Membership current, Membership next) {
     List<Integer> missing = new ArrayList<>();
     for (int voter : next.voters()) {
       if (voter != state.id() && !isCaughtUp(leader, voter)) {
@@ -185,6 +193,21 @@ final class Reconfiguration {
             new Refusal.WouldLoseQuorum(
                 "of the new voters %s, %s are not responding or are far behind"
                     .formatted(next.voters(), missing)));
+  }
+
+  void setUnhealthy(Set<Integer> members) {
+    unhealthy = Set.copyOf(members);
+  }
+
+  /// Only a leader repairs other nodes, so a healthy node must keep a vote. If none has one, a
+  /// change cannot make matters worse.
+  private Optional<Refusal> checkHealth(Membership current, Membership next) {
+    return unhealthy.containsAll(next.voters()) && !unhealthy.containsAll(current.voters())
+        ? Optional.of(
+            new Refusal.WouldLoseQuorum(
+                "the new voters %s have diverged or are being repaired; wait until one is healthy"
+                    .formatted(next.voters())))
+        : Optional.empty();
   }
 
   /// A new leader has not heard yet from the nodes that did not elect it. Their silence means

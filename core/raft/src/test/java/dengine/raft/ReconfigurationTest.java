@@ -6,6 +6,7 @@ import dengine.raft.simulation.Scenario;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -277,6 +278,34 @@ final class ReconfigurationTest {
                 "of the new voters [1, 3], [3] are not responding or are far behind"));
     s.asksFor(1, remove(3));
     assertThat(rejection(s)).as("the other two are enough").isEmpty();
+  }
+
+  @Test
+  @DisplayName("M14: a change leaves a healthy voter")
+  void aChangeLeavesAHealthyVoter() {
+    Scenario s = ledByNode1(3);
+    beatsForALongTime(s);
+    s.raft(1).setUnhealthy(Set.of(3));
+
+    s.asksFor(1, remove(1, 2));
+
+    assertThat(rejection(s))
+        .contains(
+            new Refusal.WouldLoseQuorum(
+                "the new voters [3] have diverged or are being repaired; wait until one is healthy"));
+    s.asksFor(1, remove(2));
+    assertThat(rejection(s)).as("one healthy voter is enough").isEmpty();
+  }
+
+  @Test
+  @DisplayName("M14: voters that are all unhealthy can still be changed")
+  void votersThatAreAllUnhealthyCanBeChanged() {
+    Scenario s = ledByNode1(3);
+    s.raft(1).setUnhealthy(Set.of(1, 2, 3));
+
+    s.asksFor(1, remove(3));
+
+    assertThat(s.raft(1).membership().voters()).containsExactly(1, 2);
   }
 
   @Test

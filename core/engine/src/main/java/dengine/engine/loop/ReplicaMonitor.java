@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Exchanges [PeerReport]s with all members, passes them to [VersionNegotiation], [OwnHealth],
@@ -554,6 +555,11 @@ public final class ReplicaMonitor {
             !policy.autoUpgrade,
             ReplicaFeed.stateOf(own.health()),
             repair.repairs()));
+    raft.setUnhealthy(
+        members.values().stream()
+            .filter(ReplicaFeed::isWrong)
+            .map(ReplicaStatus.Member::id)
+            .collect(Collectors.toSet()));
     Map<Integer, Placement> placements = new TreeMap<>(Map.of(self, policy.placement));
     for (int id : members.keySet()) {
       reports.last(id).ifPresent(report -> placements.put(id, report.candidacy().placement()));
