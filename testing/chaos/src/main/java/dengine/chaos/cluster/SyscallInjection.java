@@ -48,6 +48,8 @@ public final class SyscallInjection implements AutoCloseable {
                 "--follow-forks",
                 "--quiet=all",
                 "--decode-fds=path",
+                // Keeps the calls of different threads from splitting each other's lines.
+                "--status=successful,failed",
                 "--output=" + log,
                 "--trace=" + fault.calls(),
                 "--inject=" + fault.calls() + ":" + fault.action() + ":when=" + fault.when(),
