@@ -2,8 +2,8 @@ package dengine.raft;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jetbrains.annotations.ApiStatus;
@@ -170,10 +170,11 @@ public final class Raft {
     state.setQuarantined(quarantined);
   }
 
-  /// Sets the members, possibly including this node, whose state is known to be wrong or missing. A
-  /// leader rejects a change that would leave only such voters (rule M14).
-  public void setUnhealthy(Set<Integer> members) {
-    reconfiguration.setUnhealthy(members);
+  /// Sets the fitness of the members, including this node. A member that is not listed counts as
+  /// healthy. A leader rejects a change that would leave only less fit voters (rule M14).
+  @ApiStatus.Internal
+  public void setFitness(Map<Integer, Fitness> members) {
+    reconfiguration.setFitness(members);
   }
 
   /// Sets by how many bytes a leader's log may grow while its compaction waits for peers that are

@@ -1,9 +1,10 @@
 package dengine.raft;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 
 /// Cluster membership changes by a leader (§6; thesis chapter 4). There is one change at a time,
@@ -23,8 +24,8 @@ final class Reconfiguration {
 
   private boolean upgradeHeld;
 
-  /// See [Raft#setUnhealthy].
-  private Set<Integer> unhealthy = Set.of();
+  /// See [Raft#setFitness].
+  private Map<Integer, Fitness> fitness = Map.of();
 
   Reconfiguration(RaftState state, Replication replication) {
     this.state = state;
@@ -164,7 +165,7 @@ final class Reconfiguration {
     if (next.voters().equals(current.voters())) {
       return Optional.empty();
     }
-    return checkQuorum(leader, current, next).or(() -> checkHealth(current, next));
+    return checkQuorum(leader, current, next).or(() -> checkFitness(leader, current, next));
   }
 
   /// After the change a majority of the voters must respond and hold the log.
@@ -195,19 +196,27 @@ final class Reconfiguration {
                     .formatted(next.voters(), missing)));
   }
 
-  void setUnhealthy(Set<Integer> members) {
-    unhealthy = Set.copyOf(members);
+  void setFitness(Map<Integer, Fitness> members) {
+    fitness = Map.copyOf(members);
   }
 
-  /// Only a leader repairs other nodes, so a healthy node must keep a vote. If none has one, a
-  /// change cannot make matters worse.
-  private Optional<Refusal> checkHealth(Membership current, Membership next) {
-    return unhealthy.containsAll(next.voters()) && !unhealthy.containsAll(current.voters())
-        ? Optional.of(
+  /// Only a leader repairs other nodes, so one of the fittest voters must keep its vote.
+  private Optional<Refusal> checkFitness(Role.Leader leader, Membership current, Membership next) {
+    return bestFitness(leader, next).compareTo(bestFitness(leader, current)) >= 0
+        ? Optional.empty()
+        : Optional.of(
             new Refusal.WouldLoseQuorum(
-                "the new voters %s have diverged or are being repaired; wait until one is healthy"
-                    .formatted(next.voters())))
-        : Optional.empty();
+                "the new voters %s have diverged, are being repaired or are not responding"
+                    .formatted(next.voters())));
+  }
+
+  /// A voter that is down does not count, so that it can be removed or replaced.
+  private Fitness bestFitness(Role.Leader leader, Membership membership) {
+    return membership.voters().stream()
+        .filter(id -> isResponsive(leader, id))
+        .map(id -> fitness.getOrDefault(id, Fitness.HEALTHY))
+        .max(Comparator.naturalOrder())
+        .orElse(Fitness.REPAIRING);
   }
 
   /// A new leader has not heard yet from the nodes that did not elect it. Their silence means

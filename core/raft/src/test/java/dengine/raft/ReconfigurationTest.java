@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.raft.simulation.Scenario;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -281,31 +281,40 @@ final class ReconfigurationTest {
   }
 
   @Test
-  @DisplayName("M14: a change leaves a healthy voter")
-  void aChangeLeavesAHealthyVoter() {
+  @DisplayName("M14: a change leaves one of the fittest voters")
+  void aChangeLeavesOneOfTheFittestVoters() {
     Scenario s = ledByNode1(3);
     beatsForALongTime(s);
-    s.raft(1).setUnhealthy(Set.of(3));
+    s.raft(1).setFitness(Map.of(2, Fitness.DIVERGED, 3, Fitness.REPAIRING));
 
-    s.asksFor(1, remove(1, 2));
+    s.asksFor(1, remove(1));
 
     assertThat(rejection(s))
         .contains(
             new Refusal.WouldLoseQuorum(
-                "the new voters [3] have diverged or are being repaired; wait until one is healthy"));
-    s.asksFor(1, remove(2));
-    assertThat(rejection(s)).as("one healthy voter is enough").isEmpty();
+                "the new voters [2, 3] have diverged, are being repaired or are not responding"));
+    s.raft(1).setFitness(Map.of(1, Fitness.DIVERGED, 2, Fitness.DIVERGED, 3, Fitness.REPAIRING));
+    s.asksFor(1, remove(1, 2));
+    assertThat(rejection(s)).as("a diverged voter at least serves").isPresent();
+    s.asksFor(1, remove(1));
+    assertThat(rejection(s)).isEmpty();
   }
 
   @Test
-  @DisplayName("M14: voters that are all unhealthy can still be changed")
-  void votersThatAreAllUnhealthyCanBeChanged() {
-    Scenario s = ledByNode1(3);
-    s.raft(1).setUnhealthy(Set.of(1, 2, 3));
+  @DisplayName("M14: a voter that is down can be removed or replaced, even if the others diverged")
+  void aVoterThatIsDownIsNotTheFittest() {
+    Membership.Member newDisk = new Membership.Member("n3", 999, false, 0);
+    for (MembershipChange change : List.of(remove(3), new MembershipChange.Add(3, newDisk))) {
+      Scenario s = ledByNode1(3).isolates(3);
+      beatsForALongTime(s);
+      beatsForALongTime(s);
+      s.raft(1).setFitness(Map.of(1, Fitness.DIVERGED, 2, Fitness.DIVERGED));
 
-    s.asksFor(1, remove(3));
+      s.asksFor(1, change);
 
-    assertThat(s.raft(1).membership().voters()).containsExactly(1, 2);
+      assertThat(rejection(s)).isEmpty();
+      assertThat(s.raft(1).membership().voters()).containsExactly(1, 2);
+    }
   }
 
   @Test

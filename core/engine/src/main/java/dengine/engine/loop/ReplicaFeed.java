@@ -84,7 +84,7 @@ public final class ReplicaFeed {
             version, supported, agreedIndex, divergences, members, placements, tolerance);
   }
 
-  static boolean isWrong(Member member) {
+  private static boolean isWrong(Member member) {
     return member.state() == State.DIVERGED || member.state() == State.REPAIRING;
   }
 }

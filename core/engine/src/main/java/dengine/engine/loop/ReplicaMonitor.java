@@ -23,6 +23,7 @@ import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Event;
+import dengine.raft.Fitness;
 import dengine.raft.Membership;
 import dengine.raft.Message;
 import dengine.raft.Raft;
@@ -555,11 +556,9 @@ public final class ReplicaMonitor {
             !policy.autoUpgrade,
             ReplicaFeed.stateOf(own.health()),
             repair.repairs()));
-    raft.setUnhealthy(
+    raft.setFitness(
         members.values().stream()
-            .filter(ReplicaFeed::isWrong)
-            .map(ReplicaStatus.Member::id)
-            .collect(Collectors.toSet()));
+            .collect(Collectors.toMap(ReplicaStatus.Member::id, ReplicaMonitor::fitnessOf)));
     Map<Integer, Placement> placements = new TreeMap<>(Map.of(self, policy.placement));
     for (int id : members.keySet()) {
       reports.last(id).ifPresent(report -> placements.put(id, report.candidacy().placement()));
@@ -573,6 +572,14 @@ public final class ReplicaMonitor {
         placements,
         leads ? Optional.of(tolerance(placements)) : Optional.empty(),
         own.reason());
+  }
+
+  private static Fitness fitnessOf(ReplicaStatus.Member member) {
+    return switch (member.state()) {
+      case REPAIRING -> Fitness.REPAIRING;
+      case DIVERGED -> Fitness.DIVERGED;
+      case NOT_COMPARED, AGREES, DISPUTED -> Fitness.HEALTHY;
+    };
   }
 
   private FaultTolerance tolerance(Map<Integer, Placement> placements) {
