@@ -64,6 +64,7 @@ final class Simulation {
   private final MembershipOperators membershipOperators;
   private final FaultInjector faultInjector;
   private boolean healing;
+  private boolean clientsStopped;
 
   Simulation(RunPlan plan, SystemUnderTest systemUnderTest) {
     this.plan = plan;
@@ -155,7 +156,7 @@ final class Simulation {
     // In the middle of the clients' work, so that there is something to lose.
     machines().forEach(SimulatedMachine::losePower);
     machines().forEach(SimulatedMachine::start);
-    workload.end();
+    stopClients();
     awaitService("after all nodes had lost power together");
     awaitAgreement();
     awaitShortLogs();
@@ -163,14 +164,27 @@ final class Simulation {
     awaitNoLeakedParts();
   }
 
-  /// A member that started without a state must get one from a peer, without another restart.
+  /// A member that started without a state must be repaired, without another restart. Its new state
+  /// is verified only once it has caught up, which it never does if the clients write faster than
+  /// its link can carry. So they stop early if that takes long.
   private void awaitRepairs() {
+    long patience = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();
     long end = scheduler.now() + TRANSFER_TIMEOUTS * parameters.electionTimeout() / 2;
     for (SimulatedMachine machine : machines()) {
       while (machine.lacksState() && checker.memberships().last().isMember(machine.id())) {
+        if (scheduler.now() > patience && machine.hasNewState()) {
+          stopClients();
+        }
         scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
         checker.check(scheduler.now() <= end, machine, "it is never repaired");
       }
+    }
+  }
+
+  private void stopClients() {
+    if (!clientsStopped) {
+      clientsStopped = true;
+      workload.end();
     }
   }
 

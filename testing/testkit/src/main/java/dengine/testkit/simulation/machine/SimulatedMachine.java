@@ -14,6 +14,7 @@ import dengine.testkit.simulation.scenario.RunPlan;
 import dengine.testkit.storage.SimulatedDisk;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
@@ -167,15 +168,17 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
     return startedWithoutState && isRepairing();
   }
 
+  /// Whether a repair has replaced the node's state, which may not be verified yet.
+  public boolean hasNewState() {
+    return ownStatus().filter(it -> it.repairs() > 0).isPresent();
+  }
+
   private boolean isRepairing() {
-    SystemUnderTest.RunningNode running = running();
-    return running != null
-        && running
-            .node()
-            .replicas()
-            .member(id)
-            .filter(it -> it.state() == ReplicaStatus.State.REPAIRING)
-            .isPresent();
+    return ownStatus().filter(it -> it.state() == ReplicaStatus.State.REPAIRING).isPresent();
+  }
+
+  private Optional<ReplicaStatus.Member> ownStatus() {
+    return Optional.ofNullable(running()).flatMap(it -> it.node().replicas().member(id));
   }
 
   /// Whether a node runs here that may serve as leader.
