@@ -27,9 +27,10 @@ import picocli.CommandLine.Option;
 /// N-th write or sync, and every sync takes seconds.
 ///
 /// A node that gets an error must end with the exit code that says so and come back on its old
-/// data. An error on the file `COMMITTED` alone does not end a node, so another one is injected. A
-/// leader whose syncs take too long must lose its leadership. The others keep running. After every
-/// round each acknowledged write must be there, in the cluster and on the node that had the fault.
+/// data. A node survives an error on the file `COMMITTED`, so the check then injects another error.
+/// A leader whose syncs take too long must lose its leadership. The others keep running. After
+/// every round each acknowledged write must be there, in the cluster and on the node that had the
+/// fault.
 @Command(
     name = "disk-faults",
     description = "Full, failing and slow disks, and kills at a chosen system call.")
@@ -184,7 +185,8 @@ final class DiskFaultsCommand implements Callable<Integer> {
     void endNode(Round round, boolean ofLeader) throws IOException, InterruptedException {
       int node = chooseNode(ofLeader);
       SyscallInjection.Fault fault = round.fault(random);
-      Random retries = new Random(fault.when().hashCode()); // leaves the later rounds as they are
+      // A separate generator, so that retries do not change the faults of later rounds.
+      Random retries = new Random(fault.when().hashCode());
       int code;
       for (int attempt = 1; ; attempt++) {
         try (SyscallInjection injection = cluster.inject(node, fault)) {

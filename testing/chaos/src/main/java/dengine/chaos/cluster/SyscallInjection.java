@@ -49,7 +49,7 @@ public final class SyscallInjection implements AutoCloseable {
                 "--quiet=all",
                 "--decode-fds=path",
                 // Keeps the calls of different threads from splitting each other's lines.
-                "--status=successful,failed",
+                "--status=successful,failed,unfinished",
                 "--output=" + log,
                 "--trace=" + fault.calls(),
                 "--inject=" + fault.calls() + ":" + fault.action() + ":when=" + fault.when(),
