@@ -2,7 +2,6 @@ package dengine.raft;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -170,11 +169,15 @@ public final class Raft {
     state.setQuarantined(quarantined);
   }
 
-  /// Sets the fitness of the members, including this node. A member that is not listed counts as
-  /// healthy. A leader rejects a change that would leave only less fit voters (rule M14).
+  /// Sets the members, including this node, that have diverged or are being repaired, and those
+  /// among them that are quarantined. A leader rejects a change that would take the votes of its
+  /// healthiest voters (rule M14).
+  ///
+  /// @hidden
   @ApiStatus.Internal
-  public void setFitness(Map<Integer, Fitness> members) {
-    reconfiguration.setFitness(members);
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public void setUnhealthy(List<Integer> unhealthy, List<Integer> quarantined) {
+    reconfiguration.setUnhealthy(unhealthy, quarantined);
   }
 
   /// Sets by how many bytes a leader's log may grow while its compaction waits for peers that are

@@ -3,9 +3,9 @@ package dengine.raft;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /// Cluster membership changes by a leader (§6; thesis chapter 4). There is one change at a time,
 /// and none before an entry of the leader's own term is committed (rule M1). If the set of voters
@@ -24,8 +24,17 @@ final class Reconfiguration {
 
   private boolean upgradeHeld;
 
-  /// See [Raft#setFitness].
-  private Map<Integer, Fitness> fitness = Map.of();
+  /// See [Raft#setUnhealthy].
+  private List<Integer> unhealthy = List.of();
+
+  private List<Integer> quarantined = List.of();
+
+  /// From worst to best. An unhealthy node may still serve requests, or hold a correct snapshot.
+  private enum Health {
+    QUARANTINED,
+    UNHEALTHY,
+    HEALTHY
+  }
 
   Reconfiguration(RaftState state, Replication replication) {
     this.state = state;
@@ -165,7 +174,7 @@ final class Reconfiguration {
     if (next.voters().equals(current.voters())) {
       return Optional.empty();
     }
-    return checkQuorum(leader, current, next).or(() -> checkFitness(leader, current, next));
+    return checkQuorum(leader, current, next).or(() -> checkHealth(leader, current, next));
   }
 
   /// After the change a majority of the voters must respond and hold the log.
@@ -196,13 +205,17 @@ final class Reconfiguration {
                     .formatted(next.voters(), missing)));
   }
 
-  void setFitness(Map<Integer, Fitness> members) {
-    fitness = Map.copyOf(members);
+  void setUnhealthy(List<Integer> unhealthy, List<Integer> quarantined) {
+    this.unhealthy = List.copyOf(unhealthy);
+    this.quarantined = List.copyOf(quarantined);
   }
 
-  /// Only a leader repairs other nodes, so one of the fittest voters must keep its vote.
-  private Optional<Refusal> checkFitness(Role.Leader leader, Membership current, Membership next) {
-    return bestFitness(leader, next).compareTo(bestFitness(leader, current)) >= 0
+  /// Only a leader repairs other nodes, so one of the healthiest voters must keep its vote. A voter
+  /// that is down does not count, so that it can be removed or replaced.
+  private Optional<Refusal> checkHealth(Role.Leader leader, Membership current, Membership next) {
+    Health before = bestHealth(current, id -> isResponsive(leader, id));
+    Health after = bestHealth(next, id -> isResponsive(leader, id) && hasResponded(leader, id));
+    return after.compareTo(before) >= 0
         ? Optional.empty()
         : Optional.of(
             new Refusal.WouldLoseQuorum(
@@ -210,13 +223,26 @@ final class Reconfiguration {
                     .formatted(next.voters())));
   }
 
-  /// A voter that is down does not count, so that it can be removed or replaced.
-  private Fitness bestFitness(Role.Leader leader, Membership membership) {
+  private Health bestHealth(Membership membership, Predicate<Integer> counts) {
     return membership.voters().stream()
-        .filter(id -> isResponsive(leader, id))
-        .map(id -> fitness.getOrDefault(id, Fitness.HEALTHY))
+        .filter(counts)
+        .map(this::healthOf)
         .max(Comparator.naturalOrder())
-        .orElse(Fitness.REPAIRING);
+        .orElse(Health.QUARANTINED);
+  }
+
+  private Health healthOf(int id) {
+    if (quarantined.contains(id)) {
+      return Health.QUARANTINED;
+    }
+    return unhealthy.contains(id) ? Health.UNHEALTHY : Health.HEALTHY;
+  }
+
+  /// A new leader assumes at first that every peer is responsive (rule M9).
+  private boolean hasResponded(Role.Leader leader, int id) {
+    return id == state.id()
+        || isHeardFrom(leader, id)
+        || leader.peer(id).lastContact() > leader.since;
   }
 
   /// A new leader has not heard yet from the nodes that did not elect it. Their silence means

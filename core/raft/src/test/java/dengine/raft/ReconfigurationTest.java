@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.raft.simulation.Scenario;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
@@ -281,11 +280,11 @@ final class ReconfigurationTest {
   }
 
   @Test
-  @DisplayName("M14: a change leaves one of the fittest voters")
-  void aChangeLeavesOneOfTheFittestVoters() {
+  @DisplayName("M14: a change leaves one of the healthiest voters")
+  void aChangeLeavesOneOfTheHealthiestVoters() {
     Scenario s = ledByNode1(3);
     beatsForALongTime(s);
-    s.raft(1).setFitness(Map.of(2, Fitness.DIVERGED, 3, Fitness.REPAIRING));
+    s.raft(1).setUnhealthy(List.of(2, 3), List.of(3));
 
     s.asksFor(1, remove(1));
 
@@ -293,7 +292,7 @@ final class ReconfigurationTest {
         .contains(
             new Refusal.WouldLoseQuorum(
                 "the new voters [2, 3] have diverged, are being repaired or are not responding"));
-    s.raft(1).setFitness(Map.of(1, Fitness.DIVERGED, 2, Fitness.DIVERGED, 3, Fitness.REPAIRING));
+    s.raft(1).setUnhealthy(List.of(1, 2, 3), List.of(3));
     s.asksFor(1, remove(1, 2));
     assertThat(rejection(s)).as("a diverged voter at least serves").isPresent();
     s.asksFor(1, remove(1));
@@ -302,19 +301,30 @@ final class ReconfigurationTest {
 
   @Test
   @DisplayName("M14: a voter that is down can be removed or replaced, even if the others diverged")
-  void aVoterThatIsDownIsNotTheFittest() {
+  void aVoterThatIsDownIsNotTheHealthiest() {
     Membership.Member newDisk = new Membership.Member("n3", 999, false, 0);
     for (MembershipChange change : List.of(remove(3), new MembershipChange.Add(3, newDisk))) {
       Scenario s = ledByNode1(3).isolates(3);
       beatsForALongTime(s);
       beatsForALongTime(s);
-      s.raft(1).setFitness(Map.of(1, Fitness.DIVERGED, 2, Fitness.DIVERGED));
+      s.raft(1).setUnhealthy(List.of(1, 2), List.of());
 
       s.asksFor(1, change);
 
       assertThat(rejection(s)).isEmpty();
       assertThat(s.raft(1).membership().voters()).containsExactly(1, 2);
     }
+  }
+
+  @Test
+  @DisplayName("M14: a new leader does not rely on a voter that has not responded yet")
+  void aVoterThatHasNotRespondedIsNotReliedOn() {
+    Scenario s = Scenario.bootstrapped(4).isolates(4).elects(1).beats(1);
+    s.raft(1).setUnhealthy(List.of(2, 3), List.of());
+
+    s.asksFor(1, remove(1));
+
+    assertThat(rejection(s).orElseThrow().toString()).contains("[2, 3, 4] have diverged");
   }
 
   @Test

@@ -84,7 +84,7 @@ public final class ReplicaFeed {
             version, supported, agreedIndex, divergences, members, placements, tolerance);
   }
 
-  private static boolean isWrong(Member member) {
+  static boolean isWrong(Member member) {
     return member.state() == State.DIVERGED || member.state() == State.REPAIRING;
   }
 }

@@ -23,7 +23,6 @@ import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Event;
-import dengine.raft.Fitness;
 import dengine.raft.Membership;
 import dengine.raft.Message;
 import dengine.raft.Raft;
@@ -36,7 +35,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Exchanges [PeerReport]s with all members, passes them to [VersionNegotiation], [OwnHealth],
@@ -556,9 +554,12 @@ public final class ReplicaMonitor {
             !policy.autoUpgrade,
             ReplicaFeed.stateOf(own.health()),
             repair.repairs()));
-    raft.setFitness(
+    List<Integer> unhealthy =
         members.values().stream()
-            .collect(Collectors.toMap(ReplicaStatus.Member::id, ReplicaMonitor::fitnessOf)));
+            .filter(ReplicaFeed::isWrong)
+            .map(ReplicaStatus.Member::id)
+            .toList();
+    raft.setUnhealthy(unhealthy, unhealthy.stream().filter(this::isQuarantined).toList());
     Map<Integer, Placement> placements = new TreeMap<>(Map.of(self, policy.placement));
     for (int id : members.keySet()) {
       reports.last(id).ifPresent(report -> placements.put(id, report.candidacy().placement()));
@@ -574,12 +575,10 @@ public final class ReplicaMonitor {
         own.reason());
   }
 
-  private static Fitness fitnessOf(ReplicaStatus.Member member) {
-    return switch (member.state()) {
-      case REPAIRING -> Fitness.REPAIRING;
-      case DIVERGED -> Fitness.DIVERGED;
-      case NOT_COMPARED, AGREES, DISPUTED -> Fitness.HEALTHY;
-    };
+  private boolean isQuarantined(int id) {
+    return id == self
+        ? own.health() == Health.QUARANTINED
+        : reports.last(id).filter(it -> it.health() == Health.QUARANTINED).isPresent();
   }
 
   private FaultTolerance tolerance(Map<Integer, Placement> placements) {
