@@ -219,13 +219,17 @@ final class Simulation {
     faults.end();
   }
 
+  /// The majority may include a member that needs a snapshot first, see [#awaitAgreement].
   private void awaitService(String when) {
     long end = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();
+    long received = snapshotBytesReceived();
     while (!workload.isServed()) {
       scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
-      if (scheduler.now() > end) {
+      long grace = snapshotBytesReceived() > received ? TRANSFER_TIMEOUTS : 0;
+      if (scheduler.now() > end + grace * parameters.electionTimeout()) {
         throw new Violation("the cluster is unavailable " + when + ": " + machines());
       }
+      received = snapshotBytesReceived();
     }
   }
 

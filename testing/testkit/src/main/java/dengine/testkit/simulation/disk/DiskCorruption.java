@@ -6,7 +6,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Corrupts durable data with a flipped bit, a lost write or a misdirected write. In a log, it only
@@ -20,6 +22,7 @@ public record DiskCorruption(Path file, int offset, int sector, byte[] before, b
 
   private static final Pattern LOG = Pattern.compile("log-\\d+\\.seg$");
   private static final Pattern SNAPSHOT = Pattern.compile("\\.snap$");
+  private static final Pattern SNAPSHOT_INDEX = Pattern.compile("snapshot-(\\d+)-\\d+\\.snap$");
   private static final Pattern PART = Pattern.compile("part-.*\\.dat$");
   private static final int SECTOR = SimulatedDisk.SECTOR;
 
@@ -86,6 +89,12 @@ public record DiskCorruption(Path file, int offset, int sector, byte[] before, b
   /// Whether the file is a part of a snapshot.
   public boolean isOfPart() {
     return PART.matcher(file.toString()).find();
+  }
+
+  /// The index of the snapshot, if the file is a snapshot or its manifest.
+  public OptionalLong snapshotIndex() {
+    Matcher name = SNAPSHOT_INDEX.matcher(file.toString());
+    return name.find() ? OptionalLong.of(Long.parseLong(name.group(1))) : OptionalLong.empty();
   }
 
   /// Brings back what was there, unless the file has gone meanwhile.

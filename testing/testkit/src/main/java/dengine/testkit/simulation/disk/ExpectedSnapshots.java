@@ -76,6 +76,13 @@ public final class ExpectedSnapshots implements SnapshotStore {
     return awaitsManifest;
   }
 
+  /// A node that starts ignores a corrupt snapshot unless it is the latest, and deletes its parts.
+  public void mayBeIgnored(long corruptIndex) {
+    if (corruptIndex < newest(Long.MAX_VALUE)) {
+      kept.removeIf(it -> it.point().position().index() == corruptIndex);
+    }
+  }
+
   void compare(SnapshotStore found) {
     List<Snapshot> there = found.list();
     boolean all = there.containsAll(kept);

@@ -82,6 +82,9 @@ public final class MachineDisk {
         && cluster.machines().values().stream().anyMatch(SimulatedMachine::lacksState)) {
       repair(); // otherwise no node might be left to repair the others
     }
+    if (corruption != null && remembered != null) {
+      corruption.snapshotIndex().ifPresent(remembered.snapshots()::mayBeIgnored);
+    }
     FileStorageEngine files =
         FileStorageEngine.open(directory, identity(), options(process.bugInjector().around(disk)));
     files.cut().ifPresent(unused -> cluster.coverage().hit("incomplete last batch cut"));
