@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import java.util.random.RandomGenerator;
 
 /// One seeded simulation of a cluster of real nodes under network, disk, clock and process faults.
@@ -219,17 +220,22 @@ final class Simulation {
     faults.end();
   }
 
-  /// The majority may include a member that needs a snapshot first, see [#awaitAgreement].
+  /// The majority may include a voter that needs a snapshot first, in chunks as small as one byte.
+  /// So the time limit starts again while a voter receives chunks, but not forever.
   private void awaitService(String when) {
-    long end = scheduler.now() + PATIENCE_TIMEOUTS * parameters.electionTimeout();
-    long received = snapshotBytesReceived();
+    long patience = PATIENCE_TIMEOUTS * parameters.electionTimeout();
+    long end = scheduler.now() + patience;
+    long limit = end + TRANSFER_TIMEOUTS * parameters.electionTimeout();
+    long received = snapshotBytesOfVoters();
     while (!workload.isServed()) {
       scheduler.runUntil(scheduler.now() + parameters.electionTimeout());
-      long grace = snapshotBytesReceived() > received ? TRANSFER_TIMEOUTS : 0;
-      if (scheduler.now() > end + grace * parameters.electionTimeout()) {
+      if (snapshotBytesOfVoters() > received) {
+        end = Math.min(limit, scheduler.now() + patience);
+      }
+      received = snapshotBytesOfVoters();
+      if (scheduler.now() > end) {
         throw new Violation("the cluster is unavailable " + when + ": " + machines());
       }
-      received = snapshotBytesReceived();
     }
   }
 
@@ -254,7 +260,16 @@ final class Simulation {
   }
 
   private long snapshotBytesReceived() {
+    return snapshotBytesOf(id -> true);
+  }
+
+  private long snapshotBytesOfVoters() {
+    return snapshotBytesOf(checker.memberships().last()::isVoter);
+  }
+
+  private long snapshotBytesOf(IntPredicate ids) {
     return machines().stream()
+        .filter(machine -> ids.test(machine.id()))
         .map(SimulatedMachine::running)
         .mapToLong(it -> it == null ? 0 : it.node().snapshotActivity().bytesReceived())
         .sum();
