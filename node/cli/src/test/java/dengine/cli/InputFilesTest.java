@@ -26,6 +26,15 @@ final class InputFilesTest {
   }
 
   @Test
+  void clientFileWithABrokenInlineTableIsRejected() throws IOException {
+    clientFile("endpoints = [\n  { id = 1,#a\027b\" }, {c = \"b:2\", d = 4 }\n]\n");
+
+    assertThat(shell.run("put", "k", "v")).isNotZero();
+
+    assertThat(shell.err).contains("client.toml", "not valid TOML");
+  }
+
+  @Test
   void clientFileAcceptsListsAndTheHomeDirectory() throws IOException {
     Files.writeString(home.resolve("pw"), "top secret\n");
     clientFile("endpoints = ['a:1', 'b:2']\nuser = 'ada'\npassword_file = '~/pw'\ntls_ca = '~/ca'");

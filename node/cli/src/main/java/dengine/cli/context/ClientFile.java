@@ -70,7 +70,13 @@ record ClientFile(Path path, Map<String, String> values) {
   }
 
   private static Map<String, String> values(Path file, String text) {
-    TomlParseResult parsed = Toml.parse(text);
+    TomlParseResult parsed;
+    try {
+      parsed = Toml.parse(text);
+    } catch (RuntimeException ofTheParser) {
+      // The parser can fail while it recovers from a syntax error in an inline table.
+      throw unusable(file, "not valid TOML: check the text between { and }");
+    }
     if (parsed.hasErrors()) {
       TomlParseError first = parsed.errors().getFirst();
       String hint =

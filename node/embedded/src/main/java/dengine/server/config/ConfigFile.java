@@ -75,6 +75,10 @@ final class ConfigFile {
       // With assertions enabled, the parser fails this way on input that it otherwise rejects.
       problems.add(path + ": is not valid TOML: " + ofTheParser.getMessage());
       return;
+    } catch (RuntimeException ofTheParser) {
+      // The parser can fail while it recovers from a syntax error in an inline table.
+      problems.add(path + ": is not valid TOML: check the text between { and }");
+      return;
     }
     parsed
         .errors()
