@@ -1,27 +1,31 @@
 package dengine.embedded;
 
 import dengine.api.ClusterUnavailableException;
+import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.MemoryBudget;
+import dengine.grpc.call.ResultSize;
 import dengine.kv.KeyValueStore;
 import dengine.kv.range.ReadBudget;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the reads that would stall the event loop or a network thread, a few at a time, because all
-/// at once they would fill the heap. Small range reads, large range reads and point reads that wait
-/// for the disk each have their own lane, so the small reads of locks never wait behind large ones.
+/// at once they would fill the heap. Small range reads, large range reads, point reads that wait
+/// for the disk and point reads of large values each have their own lane, so the small range reads
+/// of locks never wait behind large reads.
 ///
 /// The cost of a read is not known in advance. It starts as if it were cheap, and is abandoned and
 /// moved to a slower lane if it is not. Thread-safe.
 final class ReadQueues {
 
-  /// The most large range reads that wait, and the most point reads.
+  /// The most large range reads that wait, and the most point reads that wait for the disk.
   static final int MAX_WAITING = 4096;
 
   /// The most point reads that wait for the disk at the same time. The lanes of a store on disk
@@ -36,6 +40,12 @@ final class ReadQueues {
   /// The budget of a read with a limit: a page of a list, or a lock with thousands of waiters.
   static final int SMALL_PAGE_BYTES = 1 << 20;
 
+  /// Copying a larger value takes longer than handing its read to another thread.
+  static final int SMALL_VALUE_BYTES = 32 << 10;
+
+  /// After a large value, point reads are queued until this many in a row have been small.
+  static final int SMALL_VALUES_IN_A_ROW = 64;
+
   private static final int MAX_LARGE_AT_ONCE = 4;
   private static final Duration RETRY_AFTER = Duration.ofMillis(100);
 
@@ -43,7 +53,9 @@ final class ReadQueues {
   private final ReadLane small;
   private final ReadLane large;
   private final ReadLane disk;
+  private final ReadLane values;
   private final LargeQueries largeQueries = new LargeQueries();
+  private final AtomicInteger smallValuesAwaited = new AtomicInteger();
 
   ReadQueues(Executor threads, Clock clock, int smallAtOnce, int largeAtOnce) {
     this.clock = clock;
@@ -51,6 +63,8 @@ final class ReadQueues {
     this.small = new ReadLane(threads, smallAtOnce, Integer.MAX_VALUE);
     this.large = new ReadLane(threads, largeAtOnce, MAX_WAITING);
     this.disk = new ReadLane(threads, MAX_POINT_READS, MAX_WAITING);
+    // These reads were all waiting for the event loop anyway, so the queue adds no limit.
+    this.values = new ReadLane(threads, 1, Integer.MAX_VALUE);
   }
 
   /// Uses as many threads as the machine's CPUs and the memory budget allow.
@@ -70,14 +84,58 @@ final class ReadQueues {
     return largeQueries;
   }
 
-  /// Schedules a read of a single key. It runs on the calling thread, unless it needs the disk.
-  ReadScheduler point(KeyValueStore store, Duration timeout) {
+  /// Wraps the lookup of a single key, so that the size of its result decides where later ones run.
+  <T> Supplier<T> measured(Supplier<T> lookup) {
+    return () -> {
+      try {
+        T found = lookup.get();
+        record(ResultSize.of(found) > SMALL_VALUE_BYTES);
+        return found;
+      } catch (PermissionDeniedException | RateLimitedException rejected) {
+        record(true); // both are thrown after the value has been copied
+        throw rejected;
+      }
+    };
+  }
+
+  private void record(boolean isLarge) {
+    if (isLarge) {
+      smallValuesAwaited.set(SMALL_VALUES_IN_A_ROW);
+    } else if (expectsLargeValues()) {
+      smallValuesAwaited.updateAndGet(awaited -> Math.max(0, awaited - 1));
+    }
+  }
+
+  /// Whether a recent point read had a large result. One turn of the event loop may confirm
+  /// thousands of reads, and it would miss heartbeats if it copied that many large values.
+  boolean expectsLargeValues() {
+    return smallValuesAwaited.get() > 0;
+  }
+
+  /// Runs a point read that needs no disk: on the calling thread, unless [#expectsLargeValues].
+  void runPoint(Runnable read) {
+    if (!expectsLargeValues() || !values.offer(read)) {
+      read.run();
+    }
+  }
+
+  /// Schedules a read of a single key. It runs like [#runPoint], unless it needs the disk.
+  ///
+  /// @param callerMayCopy whether the calling thread may also copy large values
+  ReadScheduler point(KeyValueStore store, Duration timeout, boolean callerMayCopy) {
     long deadline = deadline(timeout);
+    // A read that has to wait for the leader is submitted again, by the event loop.
+    Thread mayCopy = callerMayCopy ? Thread.currentThread() : null;
     return new ReadScheduler() {
       @Override
       public <T> CompletableFuture<T> submit(Supplier<T> lookup) {
         Read<T> read = new Read<>(lookup, deadline);
-        read.attempt(() -> store.withoutWaiting(lookup), read::moveToDisk);
+        if (!expectsLargeValues() || Thread.currentThread().equals(mayCopy)) {
+          read.attempt(() -> store.withoutWaiting(lookup), read::moveToDisk);
+        } else {
+          Attempt<T> cached = () -> store.withoutWaiting(read::unlessLate);
+          read.enqueue(values, "point reads", () -> read.attempt(cached, read::moveToDisk));
+        }
         return read.result;
       }
     };

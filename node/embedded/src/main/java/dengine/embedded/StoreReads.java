@@ -21,7 +21,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Serves reads of the store. A request is checked against the limits and becomes a *lookup*, which
 /// runs on a suitable thread once the read policy is satisfied. Thread-safe.
@@ -37,9 +39,9 @@ record StoreReads(
     NodeReads reads,
     ReadQueues queues) {
 
-  /// Starts a read. It is complete on return if it needs neither a quorum nor the disk.
+  /// Starts a read. It may be complete on return if it needs neither a quorum nor the disk.
   <T> CompletableFuture<T> submit(Request.Read<T> request, RequestContext context) {
-    Supplier<T> lookup = lookup(request, context);
+    Supplier<T> lookup = checked(lookup(request, context), context.resultCheck());
     ReadPolicy policy = request.policy();
     return switch (request) {
       case Request.Get unused -> readOne(policy, lookup, context);
@@ -52,6 +54,17 @@ record StoreReads(
           query.keys().isOneKey() && query.revision() == 0
               ? readOne(policy, lookup, context)
               : readMany(policy, lookup, query.limit() > 0, context);
+    };
+  }
+
+  private static <T> Supplier<T> checked(Supplier<T> lookup, @Nullable Consumer<Object> check) {
+    if (check == null) {
+      return lookup;
+    }
+    return () -> {
+      T result = lookup.get();
+      check.accept(result);
+      return result;
     };
   }
 
@@ -151,7 +164,8 @@ record StoreReads(
         .toList();
   }
 
-  /// Reads a single key, on the thread that finds the policy satisfied unless it needs the disk.
+  /// Reads a single key. The thread that finds the policy satisfied does so, unless the read needs
+  /// the disk or is likely to copy a large value.
   <T> CompletableFuture<T> readOne(ReadPolicy policy, Supplier<T> lookup, RequestContext context) {
     if (context.delivery() == Delivery.BLOCKING) {
       return CompletableFuture.completedFuture(call(policy, lookup, context));
@@ -159,9 +173,13 @@ record StoreReads(
     if (isBehind(context)) {
       return afterMinRevision(context, () -> readOne(policy, lookup, context));
     }
-    return store.neverWaits()
-        ? reads.readAsync(context, policy, lookup, Runnable::run)
-        : read(policy, lookup, queues.point(store, context.deadline()), context);
+    Supplier<T> measured = queues.measured(lookup);
+    // An application's own thread may copy a large value, but a network thread must not.
+    if (store.neverWaits() && (context.isApplication() || !queues.expectsLargeValues())) {
+      return reads.readAsync(context, policy, measured, queues::runPoint);
+    }
+    boolean callerMayCopy = context.isApplication() && policy != ReadPolicy.LINEARIZABLE;
+    return read(policy, measured, queues.point(store, context.deadline(), callerMayCopy), context);
   }
 
   /// @param hasLimit whether the caller has limited the number of entries

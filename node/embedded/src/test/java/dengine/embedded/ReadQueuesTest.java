@@ -1,16 +1,21 @@
 package dengine.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
 import dengine.engine.spi.Clock;
+import dengine.kv.KvStore;
 import dengine.kv.range.ReadBudget;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -105,5 +110,50 @@ final class ReadQueuesTest {
 
     assertThat(large.subList(0, large.size() - 1))
         .allMatch(one -> one.exceptionNow() instanceof ClusterUnavailableException);
+  }
+
+  private CompletableFuture<Bytes> readValue(int length, boolean callerMayCopy) {
+    return reads
+        .point(new KvStore(), Duration.ofSeconds(1), callerMayCopy)
+        .submit(reads.measured(() -> Bytes.wrap(new byte[length])));
+  }
+
+  @Test
+  void pointReadsAreQueuedAfterALargeValueUntilEnoughWereSmall() {
+    assertThat(readValue(ReadQueues.SMALL_VALUE_BYTES, false)).isCompleted();
+    assertThat(readValue(ReadQueues.SMALL_VALUE_BYTES + 1, false)).isCompleted();
+
+    for (int i = 0; i < ReadQueues.SMALL_VALUES_IN_A_ROW; i++) {
+      var queued = readValue(1, false);
+      assertThat(queued).isNotDone();
+      runAll(running);
+      assertThat(queued).isCompleted();
+    }
+
+    assertThat(readValue(1, false)).isCompleted();
+  }
+
+  @Test
+  void aQueuedPointReadFailsAfterItsDeadlineButTheApplicationDoesNotQueue() {
+    assertThat(readValue(ReadQueues.SMALL_VALUE_BYTES + 1, false)).isCompleted();
+    var queued = readValue(1, false);
+
+    assertThat(readValue(1, true)).isCompleted();
+    now += Duration.ofSeconds(2).toNanos();
+    runAll(running);
+
+    assertThat(queued.exceptionNow()).isInstanceOf(ClusterUnavailableException.class);
+  }
+
+  @Test
+  void aDeniedPointReadCountsAsLarge() {
+    Supplier<Bytes> denied =
+        () -> {
+          throw new PermissionDeniedException("denied");
+        };
+
+    assertThatThrownBy(reads.measured(denied)::get).isInstanceOf(PermissionDeniedException.class);
+
+    assertThat(readValue(1, false)).isNotDone();
   }
 }

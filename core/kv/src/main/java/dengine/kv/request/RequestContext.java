@@ -3,6 +3,7 @@ package dengine.kv.request;
 import dengine.api.WriteNumber;
 import dengine.kv.access.Caller;
 import java.time.Duration;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Who sends a [Request], and how it is to be served.
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param minRevision a read waits until this node has applied this revision
 /// @param number identifies a deduplicated write; otherwise null
 /// @param largeQueries whether a query may exceed the usual size of a response
+/// @param resultCheck sees the result of an asynchronous read first, and may throw to reject it
 public record RequestContext(
     @Nullable Caller caller,
     Duration deadline,
@@ -20,16 +22,17 @@ public record RequestContext(
     long minRevision,
     @Nullable WriteNumber number,
     Delivery delivery,
-    boolean largeQueries) {
+    boolean largeQueries,
+    @Nullable Consumer<Object> resultCheck) {
 
   /// The context of the application's own requests.
   public static RequestContext ofApplication(Duration deadline) {
-    return new RequestContext(null, deadline, false, 0, null, Delivery.CALLBACK, false);
+    return new RequestContext(null, deadline, false, 0, null, Delivery.CALLBACK, false, null);
   }
 
   /// The context of a server's requests, whose callbacks never block.
   public static RequestContext ofRemote(Caller caller, Duration deadline) {
-    return new RequestContext(caller, deadline, false, 0, null, Delivery.DIRECT, false);
+    return new RequestContext(caller, deadline, false, 0, null, Delivery.DIRECT, false, null);
   }
 
   /// Whether the caller is the application, which can spend its own threads and can wait for this
@@ -41,33 +44,41 @@ public record RequestContext(
   /// Drops the write number, which belongs to the previous caller.
   public RequestContext as(Caller other) {
     return new RequestContext(
-        other, deadline, viaLeader, minRevision, null, delivery, largeQueries);
+        other, deadline, viaLeader, minRevision, null, delivery, largeQueries, resultCheck);
   }
 
   public RequestContext withDeadline(Duration other) {
     return new RequestContext(
-        caller, other, viaLeader, minRevision, number, delivery, largeQueries);
+        caller, other, viaLeader, minRevision, number, delivery, largeQueries, resultCheck);
   }
 
   public RequestContext withForwarding() {
-    return new RequestContext(caller, deadline, true, minRevision, number, delivery, largeQueries);
+    return new RequestContext(
+        caller, deadline, true, minRevision, number, delivery, largeQueries, resultCheck);
   }
 
   public RequestContext atLeast(long revision) {
     return new RequestContext(
-        caller, deadline, viaLeader, revision, number, delivery, largeQueries);
+        caller, deadline, viaLeader, revision, number, delivery, largeQueries, resultCheck);
   }
 
   public RequestContext deduplicated(WriteNumber id) {
-    return new RequestContext(caller, deadline, viaLeader, minRevision, id, delivery, largeQueries);
+    return new RequestContext(
+        caller, deadline, viaLeader, minRevision, id, delivery, largeQueries, resultCheck);
   }
 
   public RequestContext withDelivery(Delivery other) {
     return new RequestContext(
-        caller, deadline, viaLeader, minRevision, number, other, largeQueries);
+        caller, deadline, viaLeader, minRevision, number, other, largeQueries, resultCheck);
   }
 
   public RequestContext withLargeQueries() {
-    return new RequestContext(caller, deadline, viaLeader, minRevision, number, delivery, true);
+    return new RequestContext(
+        caller, deadline, viaLeader, minRevision, number, delivery, true, resultCheck);
+  }
+
+  public RequestContext withResultCheck(Consumer<Object> check) {
+    return new RequestContext(
+        caller, deadline, viaLeader, minRevision, number, delivery, largeQueries, check);
   }
 }

@@ -30,6 +30,7 @@ import dengine.proto.etcd.TxnResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// Implements etcd's KV service.
@@ -37,10 +38,11 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
 
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> caller) {
+    Consumer<Object> check = context.responder().readCheck(caller);
     context.respond(
         caller,
         Metering.REQUEST,
-        pipeline -> read(pipeline, request),
+        pipeline -> read(pipeline.withResultCheck(check), request),
         result -> KvMessages.response(context.header(result.revision()), result));
   }
 
@@ -66,10 +68,11 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
           .start(() -> pipeline.submitSteps(Metering.REQUEST, steps -> read(steps, count)));
       return;
     }
+    Consumer<Object> check = context.responder().readCheck(caller);
     context.respond(
         caller,
         Metering.REQUEST,
-        pipeline -> read(pipeline, request),
+        pipeline -> read(pipeline.withResultCheck(check), request),
         result ->
             RangeStreamResponse.newBuilder()
                 .setRangeResponse(KvMessages.response(context.header(result.revision()), result))

@@ -2,6 +2,7 @@ package dengine.grpc.call;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.net.SocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -36,6 +37,20 @@ public final class UnaryResponder {
     } catch (RejectedExecutionException stopped) {
       task.run();
     }
+  }
+
+  /// A check for the current call, which rejects a large read whose response cannot be sent.
+  ///
+  /// [#respond] rejects it too, but only after the read's futures have received the result. Those
+  /// may have reached the old generation while they waited. They then keep the dropped result alive
+  /// until the whole heap is marked, and a burst of large reads causes full collections.
+  public Consumer<Object> readCheck(StreamObserver<?> caller) {
+    SocketAddress connection = RemoteAddressInterceptor.ofThisCall();
+    return result -> unread.checkRead(connection, isCancelled(caller), result);
+  }
+
+  private static boolean isCancelled(StreamObserver<?> caller) {
+    return caller instanceof ServerCallStreamObserver<?> call && call.isCancelled();
   }
 
   /// Starts an operation, and responds with its result.

@@ -26,6 +26,17 @@ public final class UnreadResponses {
     this.memory = memory;
   }
 
+  /// Rejects the result of a read if [Charge#take] would do so now.
+  void checkRead(@Nullable SocketAddress connection, boolean isCancelled, Object result) {
+    long size = ResultSize.of(result);
+    if (size > SMALL_BYTES) {
+      long own = memory.unread(connection);
+      if (isCancelled || !memory.hasCapacityFor(own, size)) {
+        throw outOfMemory(true, size, own, memory);
+      }
+    }
+  }
+
   /// What one call counts for.
   final class Charge {
 

@@ -8,6 +8,7 @@ import dengine.kv.request.RequestContext;
 import dengine.kv.request.RequestService;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -86,6 +87,11 @@ public final class RequestPipeline {
   /// See [RequestContext#number].
   public RequestPipeline deduplicated(WriteNumber number) {
     return new RequestPipeline(service, context.deduplicated(number), audit, meter, enclosing);
+  }
+
+  /// See [RequestContext#resultCheck].
+  public RequestPipeline withResultCheck(Consumer<Object> check) {
+    return new RequestPipeline(service, context.withResultCheck(check), audit, meter, enclosing);
   }
 
   /// Audits, counts and executes a request.

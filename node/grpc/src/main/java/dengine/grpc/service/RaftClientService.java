@@ -129,7 +129,7 @@ record RaftClientService(
 
   @Override
   public void handleClientRead(ClientReadRequest request, StreamObserver<ClientResponse> caller) {
-    RequestPipeline pipeline = pipelines.forCall();
+    RequestPipeline pipeline = pipelines.forCall().withResultCheck(responder.readCheck(caller));
     ReadPolicy policy =
         options.readPolicy(request.hasConsistencyPolicy(), request.getConsistencyPolicy());
     responder.respond(
@@ -171,7 +171,7 @@ record RaftClientService(
 
   @Override
   public void handleClientScan(ScanRequest request, StreamObserver<ScanResponse> caller) {
-    RequestPipeline pipeline = pipelines.forCall();
+    RequestPipeline pipeline = pipelines.forCall().withResultCheck(responder.readCheck(caller));
     boolean knowsPages = request.getLimit() != 0 || request.hasFrom();
     responder.respond(
         caller,

@@ -213,7 +213,8 @@ final class RequestPipelineTest {
                 1,
                 new WriteNumber(1, 1, 0),
                 Delivery.DIRECT,
-                false));
+                false,
+                null));
     assertThat(lines).hasSize(1);
     assertThat(counter.activity().requests()).isEqualTo(1);
   }
