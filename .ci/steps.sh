@@ -164,13 +164,13 @@ archive() {
 # The procedures in the manual, command by command, with that archive, TLS and users.
 runbooks() {
   provide_archive
-  dist/check-runbooks
+  testing/deployments/check-runbooks
 }
 
 # The embedded example, the test kit and a failover on a JDK for Windows, under Wine.
 windows() {
   provide_archive
-  dist/check-windows
+  testing/deployments/check-windows
 }
 
 # The libraries in applications, made outside of this folder.
@@ -178,7 +178,7 @@ applications() {
   local java21
   java21=$(provide_java21) || skip "no JDK 21"
   provide_gradle
-  dist/check-applications "$java21"
+  testing/deployments/check-applications "$java21"
 }
 
 # A signed release in a local repository, and the examples built against it with Maven and Gradle.
@@ -187,17 +187,17 @@ publication() {
   # The check reports the skip if GnuPG is still missing.
   command -v gpg >/dev/null || apt_install gnupg || true
   command -v gpgv >/dev/null || apt_install gpgv || true
-  dist/check-publication
+  testing/deployments/check-publication
 }
 
 # An application's own state machine, as processes with TLS that are killed, replaced, upgraded and restored under load.
 replicas() {
-  dist/check-replicas
+  testing/deployments/check-replicas
 }
 
 # Five Spring Boot processes with the same properties give locks to remote workers, while they fail and grow in number.
 embedded-cluster() {
-  dist/check-embedded-cluster
+  testing/deployments/check-embedded-cluster
 }
 
 # A real Kubernetes API server on three nodes that are killed and restarted, with each store.
@@ -218,7 +218,7 @@ go-client() {
 # The recipes for containers and Kubernetes, as far as they can be followed without either. Ends with 77 where root is missing.
 image() {
   provide_archive
-  dist/check-image
+  testing/deployments/check-image
 }
 
 # Real processes, real faults, clients that record what they saw, and the checkers.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by the scripts in this folder and in testing/etcd-clients. The caller defines `scratch`, the folder of what it writes.
+# Sourced by the scripts in this folder and in testing/. The caller defines `scratch`, the folder of what it writes.
 
 say() {
   printf '%s: %3d s  %s\n' "${0##*/}" $SECONDS "$*"
@@ -45,7 +45,7 @@ copy_sources() {
 published_modules() {
   local pom
   for pom in */*/pom.xml; do
-    [[ $pom == dist/* ]] || grep -q '<maven.deploy.skip>true' "$pom" || dirname "$pom"
+    grep -q '<maven.deploy.skip>true' "$pom" || dirname "$pom"
   done
 }
 

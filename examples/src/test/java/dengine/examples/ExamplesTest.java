@@ -154,7 +154,8 @@ final class ExamplesTest {
   void manualShowsOnlyCodeThatIsCompiled() throws IOException {
     StringBuilder code = new StringBuilder();
     // The examples for Spring Boot are in the last two directories.
-    for (String root : List.of("src", "../dist/applications", "../node/spring/src/test")) {
+    for (String root :
+        List.of("src", "../testing/deployments/applications", "../node/spring/src/test")) {
       for (Path file : files(Path.of(root), ".java")) {
         code.append(Files.readString(file));
       }

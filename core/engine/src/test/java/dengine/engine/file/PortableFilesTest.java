@@ -19,7 +19,8 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// These tests hold on every platform. `dist/check-windows` also runs them on a JDK for Windows.
+/// These tests hold on every platform. `testing/deployments/check-windows` also runs them on a
+/// JDK for Windows.
 class PortableFilesTest {
 
   @TempDir Path directory;

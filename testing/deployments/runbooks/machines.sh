@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Sourced by dist/check-runbooks, inside its namespaces: the machines on which the manual's commands run. Machine N has its
+# Sourced by testing/deployments/check-runbooks, inside its namespaces: the machines on which the manual's commands run. Machine N has its
 # own system directories below /mnt/nN, and the loopback address 127.0.0.1N.
 
 private_directories='etc opt root run tmp usr/local var'
@@ -15,7 +15,7 @@ new_machine() {
   echo 'root:x:0:' >"$root/etc/group"
   echo 'hosts: files' >"$root/etc/nsswitch.conf"
   cp /etc/hosts "$root/etc/"
-  cp "$project/dist/runbooks/systemctl" "$root/usr/local/bin/"
+  cp "$project/testing/deployments/runbooks/systemctl" "$root/usr/local/bin/"
 }
 
 # on <id> <script>: runs it as root on a machine. The variables are all that differs from a real deployment: the machines
