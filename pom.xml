@@ -85,6 +85,8 @@
     <test.on.older.java.phase>none</test.on.older.java.phase>
     <!-- Modules that support Java 21 and contain or start an engine set this to `test`. -->
     <test.on.java21.phase>none</test.on.java21.phase>
+    <!-- Libraries that use gRPC, Netty, protobuf, Gson, Micrometer or OpenTelemetry set this to `process-resources`. -->
+    <compile.against.oldest.phase>none</compile.against.oldest.phase>
 
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.1</archunit.version>
@@ -129,6 +131,18 @@
     <spring.cloud.train.boot4>2026.0.0</spring.cloud.train.boot4>
     <tomlj.version>2.2.0</tomlj.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+
+    <!--
+      The oldest versions that docs/getting-started.md promises. Only the compiler uses them. Tests, the server, and applications
+      that do not choose their own versions get those above.
+    -->
+    <grpc.oldest>1.70.0</grpc.oldest>
+    <gson.oldest>2.11.0</gson.oldest>
+    <micrometer.oldest>1.15.0</micrometer.oldest>
+    <netty.oldest>4.1.110.Final</netty.oldest>
+    <!-- The first with GlobalOpenTelemetry.getOrNoop, which we call only if it exists. Spring Boot 3.5 has 1.49. -->
+    <opentelemetry.oldest>1.57.0</opentelemetry.oldest>
+    <protobuf.oldest>3.25.0</protobuf.oldest>
   </properties>
 
   <dependencyManagement>
@@ -1053,6 +1067,82 @@
                 </manifestEntries>
               </archive>
             </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
+    <!--
+      Code that is compiled against a newer library can fail with an older one even if it uses nothing new, because the compiler
+      picks the newest overloads and generates bridge methods. Maven has one version of a dependency for compiling, testing and
+      publishing, so the oldest jars go on the compiler's module path, where they hide the same packages on the class path.
+      testing/linkage/check verifies the result.
+    -->
+    <profile>
+      <id>compile-against-oldest</id>
+      <activation>
+        <file>
+          <missing>${basedir}/src/main/java/module-info.java</missing>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>copy-oldest</id>
+                <phase>${compile.against.oldest.phase}</phase>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/oldest</outputDirectory>
+                  <stripVersion>true</stripVersion>
+                  <overWriteReleases>true</overWriteReleases>
+                  <silent>true</silent>
+                  <artifactItems>
+                    <item><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.oldest}</version></item>
+                    <item><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${protobuf.oldest}</version></item>
+                    <item><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId><version>${protobuf.oldest}</version></item>
+                    <item><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId><version>${grpc.oldest}</version></item>
+                    <item><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId><version>${grpc.oldest}</version></item>
+                    <item><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><version>${grpc.oldest}</version></item>
+                    <item><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><version>${grpc.oldest}</version></item>
+                    <item><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId><version>${grpc.oldest}</version></item>
+                    <item><groupId>io.grpc</groupId><artifactId>grpc-util</artifactId><version>${grpc.oldest}</version></item>
+                    <item><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.oldest}</version></item>
+                    <item><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.oldest}</version></item>
+                    <item><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><version>${netty.oldest}</version></item>
+                    <item><groupId>io.netty</groupId><artifactId>netty-codec</artifactId><version>${netty.oldest}</version></item>
+                    <item><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.oldest}</version></item>
+                    <item><groupId>io.netty</groupId><artifactId>netty-codec-http2</artifactId><version>${netty.oldest}</version></item>
+                    <item><groupId>io.netty</groupId><artifactId>netty-common</artifactId><version>${netty.oldest}</version></item>
+                    <item><groupId>io.netty</groupId><artifactId>netty-handler</artifactId><version>${netty.oldest}</version></item>
+                    <item><groupId>io.netty</groupId><artifactId>netty-resolver</artifactId><version>${netty.oldest}</version></item>
+                    <item><groupId>io.netty</groupId><artifactId>netty-transport</artifactId><version>${netty.oldest}</version></item>
+                    <item><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-api</artifactId><version>${opentelemetry.oldest}</version></item>
+                    <item><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-context</artifactId><version>${opentelemetry.oldest}</version></item>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>--module-path=${project.build.directory}/oldest</arg>
+                    <arg>--add-modules=ALL-MODULE-PATH</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

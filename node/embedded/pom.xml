@@ -20,6 +20,7 @@
     <test.on.java21.phase>test</test.on.java21.phase>
     <test.forks>2</test.forks>
     <module.name>dengine.embedded</module.name>
+    <compile.against.oldest.phase>process-resources</compile.against.oldest.phase>
   </properties>
 
   <dependencies>

@@ -18,6 +18,7 @@
   <properties>
     <test.forks>2</test.forks>
     <module.name>dengine.server</module.name>
+    <compile.against.oldest.phase>process-resources</compile.against.oldest.phase>
   </properties>
 
   <dependencies>

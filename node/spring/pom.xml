@@ -17,6 +17,7 @@
 
   <properties>
     <module.name>dengine.spring</module.name>
+    <compile.against.oldest.phase>process-resources</compile.against.oldest.phase>
     <maven.compiler.release>17</maven.compiler.release>
     <test.on.older.java.phase>test</test.on.older.java.phase>
     <test.on.java21.phase>test</test.on.java21.phase>

@@ -17,6 +17,7 @@
 
   <properties>
     <module.name>dengine.client</module.name>
+    <compile.against.oldest.phase>process-resources</compile.against.oldest.phase>
     <maven.compiler.release>17</maven.compiler.release>
     <test.on.older.java.phase>test</test.on.older.java.phase>
   </properties>

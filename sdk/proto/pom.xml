@@ -17,6 +17,7 @@
 
   <properties>
     <module.name>dengine.proto</module.name>
+    <compile.against.oldest.phase>process-resources</compile.against.oldest.phase>
     <maven.compiler.release>17</maven.compiler.release>
     <java.lint>none</java.lint>
     <java.doclint>none</java.doclint>
@@ -52,7 +53,7 @@
             <binaryMavenPlugin>
               <groupId>io.grpc</groupId>
               <artifactId>protoc-gen-grpc-java</artifactId>
-              <version>${grpc.version}</version>
+              <version>${grpc.oldest}</version>
               <options>@generated=omit</options>
             </binaryMavenPlugin>
           </binaryMavenPlugins>

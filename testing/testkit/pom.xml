@@ -21,6 +21,7 @@
     <test.forks>2</test.forks>
     <test.tuning>${test.tuning.computing}</test.tuning>
     <module.name>dengine.testkit</module.name>
+    <compile.against.oldest.phase>process-resources</compile.against.oldest.phase>
   </properties>
 
   <dependencies>

@@ -20,6 +20,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// A call that is written to the audit log when it ends. Key-value calls are instead audited key by
 /// key, where they are served.
@@ -105,7 +107,8 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   private static String text(MessageOrBuilder message) {
-    return AuditLog.quoted(
-        TextFormat.printer().emittingSingleLine(true).printToString(message).strip());
+    // No method prints a single line in both protobuf 3 and 4, except a deprecated one.
+    Stream<String> lines = TextFormat.printer().printToString(message).lines();
+    return AuditLog.quoted(lines.map(String::strip).collect(Collectors.joining(" ")));
   }
 }

@@ -10,6 +10,7 @@ import io.opentelemetry.api.trace.StatusCode;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.propagation.TextMapGetter;
+import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,11 @@ final class OpenTelemetrySpans implements CommandSpans {
   private static final class TraceParent implements TextMapGetter<Command> {
 
     private static final String NAME = "traceparent";
+
+    @Override
+    public Iterable<String> keys(Command command) {
+      return List.of(NAME);
+    }
 
     @Override
     public @Nullable String get(@Nullable Command command, String name) {
