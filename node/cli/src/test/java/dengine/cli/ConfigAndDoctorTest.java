@@ -3,7 +3,7 @@ package dengine.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.cli.context.NodeReport;
-import dengine.client.connection.ServerAddress;
+import dengine.net.Address;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -61,7 +61,7 @@ final class ConfigAndDoctorTest {
         .contains("id = 1, address = \"a.test:1\"", "id = 2, address = \"b.test:2\"");
     assertThat(shell.run("put", "k", "v", "--endpoints", seeds)).as(shell.err).isZero();
     assertThat(shell.endpoints).containsExactly("a.test:1", "b.test:2");
-    assertThat(ServerAddress.split(seeds)).as("for GrpcClient").isEqualTo(shell.endpoints);
+    assertThat(Address.split(seeds)).as("for GrpcClient").isEqualTo(shell.endpoints);
   }
 
   @Test

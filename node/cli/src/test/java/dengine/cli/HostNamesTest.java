@@ -112,6 +112,32 @@ final class HostNamesTest {
     }
   }
 
+  @Test
+  @Tag("slow")
+  void aNodeJoinsAndIsAdministeredByADockerNameWhoseFirstAddressIsVacant() throws Exception {
+    String hosts = VACANT + " shop_store store.test\n127.0.0.1 shop_store store.test shop_other";
+    int own = HostPort.parse(TestPorts.address()).port();
+    String[] joins = {
+      "server",
+      "--node-id=2",
+      "--dir=" + directory.resolve("joins"),
+      "--listen=shop_other:" + own,
+      "--set=cluster.join=shop_store:" + port
+    };
+    try (ChildProcess second = withHosts(hosts, joins)) {
+      second.awaitLine("event=members node=2");
+
+      try (ChildProcess status = withHosts(hosts, "status", "-e", "shop_store:" + port, "-t20s")) {
+        status.awaitOutput();
+
+        assertThat(status.awaitExit()).as("%s", status.seen()).isZero();
+        assertThat(status.seen())
+            .anyMatch(row -> row.matches("1 +shop_store:.* leader .*"))
+            .anyMatch(row -> row.matches("2 +shop_other:.* learner .*"));
+      }
+    }
+  }
+
   /// With one count of attempts for all servers, each of two would always get the same address.
   @ParameterizedTest
   @ValueSource(ints = {0, 1})

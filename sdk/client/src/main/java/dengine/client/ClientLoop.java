@@ -37,7 +37,7 @@ public interface ClientLoop {
   /// Creates a channel to a server; it connects when the first call on it starts.
   ///
   /// @param address `host:port`
-  /// @param attempt number of the attempt: successive attempts use a name's addresses in turn
+  /// @param attempt the number of earlier attempts; retries vary the order of a name's addresses
   /// @param dialled called with the channel, on any thread
   /// @param failed called with the reason if there is none, on any thread
   void dial(String address, int attempt, Consumer<ManagedChannel> dialled, Consumer<String> failed);

@@ -31,8 +31,8 @@ import dengine.client.admin.GrpcLifecycle;
 import dengine.client.connection.CallDispatcher;
 import dengine.client.connection.ClientOptions;
 import dengine.client.connection.NettyLoop;
-import dengine.client.connection.ServerAddress;
 import dengine.client.watch.RemoteWatches;
+import dengine.net.Address;
 import dengine.tls.ClientTls;
 import dengine.tls.TlsFiles;
 import java.nio.file.Path;
@@ -306,7 +306,7 @@ public final class GrpcClient implements Client {
     }
 
     static List<String> parse(String endpoints) {
-      List<String> addresses = ServerAddress.split(endpoints);
+      List<String> addresses = Address.split(endpoints);
       if (addresses.isEmpty()) {
         throw new IllegalArgumentException(
             "endpoints = \"" + endpoints + "\", permitted: host:port, separated by commas");
@@ -316,7 +316,7 @@ public final class GrpcClient implements Client {
     }
 
     private static void check(String endpoint) {
-      ServerAddress.problem(endpoint)
+      Address.problem(endpoint)
           .ifPresent(
               why -> {
                 throw new IllegalArgumentException("endpoint = " + endpoint + ": " + why);

@@ -27,7 +27,8 @@ public final class ClientTls implements AutoCloseable {
 
   private static Loaded make(TlsFiles files, Optional<Loaded> inUse) {
     List<Path> caFiles = files.authority().stream().toList();
-    TrustManager trust = caFiles.isEmpty() ? null : Authorities.of(caFiles);
+    TrustManager trust =
+        new ServerTrust(caFiles.isEmpty() ? Authorities.ofRuntime() : Authorities.of(caFiles));
     if (files.certificate().isEmpty()) {
       return new Loaded(TlsContexts.client(null, trust), Optional.empty());
     }

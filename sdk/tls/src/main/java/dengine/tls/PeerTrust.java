@@ -106,7 +106,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
   }
 
   /// `*.` stands for exactly one label, as in certificates (RFC 9525, 6.3).
-  private static boolean matches(String pattern, String name) {
+  static boolean matches(String pattern, String name) {
     String wanted = pattern.toLowerCase(Locale.ROOT);
     String found = name.toLowerCase(Locale.ROOT);
     if (!wanted.startsWith("*.")) {

@@ -22,16 +22,12 @@ final class TlsContexts {
   }
 
   /// @param identity null to show nothing
-  /// @param trust null for the CAs that the Java runtime trusts
-  static SslContext client(@Nullable Identity identity, @Nullable TrustManager trust) {
+  static SslContext client(@Nullable Identity identity, TrustManager trust) {
     SslContextBuilder builder = SslContextBuilder.forClient();
     if (identity != null) {
       builder.keyManager(identity.key(), chain(identity));
     }
-    if (trust != null) {
-      builder.trustManager(trust);
-    }
-    return build(GrpcSslContexts.configure(builder));
+    return build(GrpcSslContexts.configure(builder.trustManager(trust)));
   }
 
   static SslContext build(SslContextBuilder builder) {

@@ -84,8 +84,10 @@ public enum TlsProblem {
 
   private static boolean isAboutName(Throwable cause) {
     String message = String.valueOf(cause.getMessage());
-    return cause instanceof CertificateException
-        && (message.startsWith("No name matching") || message.startsWith("No subject alternative"));
+    return cause instanceof ServerTrust.OtherNameException
+        || (cause instanceof CertificateException
+            && (message.startsWith("No name matching")
+                || message.startsWith("No subject alternative")));
   }
 
   /// Whether the server ended the handshake because of it; only the name of its alert says so.

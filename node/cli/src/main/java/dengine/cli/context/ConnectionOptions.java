@@ -7,7 +7,7 @@ import dengine.api.ClusterUnavailableException;
 import dengine.api.NotLeaderException;
 import dengine.cli.context.Connector.AdminConnection;
 import dengine.cli.dev.DevEndpoints;
-import dengine.client.connection.ServerAddress;
+import dengine.net.Address;
 import dengine.server.config.Durations;
 import dengine.server.config.HostPort;
 import java.time.Duration;
@@ -177,7 +177,7 @@ public final class ConnectionOptions {
   }
 
   private static List<String> split(String list) {
-    List<String> parts = ServerAddress.split(list);
+    List<String> parts = Address.split(list);
     if (parts.isEmpty()) {
       throw CommandException.usage("no endpoint in \"" + list + "\"");
     }

@@ -9,6 +9,7 @@ import dengine.client.GrpcClient;
 import dengine.client.admin.GrpcAdmin;
 import dengine.grpc.admin.BackupSummary;
 import dengine.grpc.admin.ReplicaMessages;
+import dengine.net.Channels;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
 import dengine.proto.v1.DrainRequest;
@@ -17,17 +18,14 @@ import dengine.proto.v1.ListMembersRequest;
 import dengine.proto.v1.SignInRequest;
 import dengine.proto.v1.StatusRequest;
 import dengine.proto.v1.StatusResponse;
-import dengine.server.config.HostPort;
 import dengine.tls.ClientTls;
 import dengine.tls.TlsFiles;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.netty.handler.ssl.SslContext;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,6 +36,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Connects to clusters over gRPC. gRPC classes are loaded on the first call only, so that other
@@ -90,15 +89,22 @@ public final class GrpcConnector implements Connector {
     return loaded;
   }
 
-  private ManagedChannel channel(InetSocketAddress target) {
-    NettyChannelBuilder channel = NettyChannelBuilder.forAddress(target);
-    if (security.files().isEmpty()) {
-      return channel.usePlaintext().build();
+  private ManagedChannel channel(String address) {
+    SslContext context = security.files().map(this::tls).orElse(null);
+    return Channels.to(Channels.locate(address, 0), context, security.serverName()).build();
+  }
+
+  /// Makes calls on a connection of their own.
+  ///
+  /// @throws StatusRuntimeException if a call fails, or there is no such host
+  private <T> T call(
+      String address, Duration timeout, Function<AdminGrpc.AdminBlockingStub, T> calls) {
+    ManagedChannel channel = channel(address);
+    try {
+      return calls.apply(admin(channel, timeout));
+    } finally {
+      channel.shutdownNow();
     }
-    channel.sslContext(tls(security.files().get()));
-    return security.serverName().isEmpty()
-        ? channel.build()
-        : channel.overrideAuthority(security.serverName()).build();
   }
 
   @Override
@@ -167,10 +173,8 @@ public final class GrpcConnector implements Connector {
   @Override
   public Map<String, Integer> members(String address, Duration timeout) {
     Map<String, Integer> ids = new LinkedHashMap<>();
-    ManagedChannel channel = channel(target(address));
     try {
-      admin(channel, timeout)
-          .listMembers(ListMembersRequest.getDefaultInstance())
+      call(address, timeout, node -> node.listMembers(ListMembersRequest.getDefaultInstance()))
           .getMembersList()
           .stream()
           .filter(member -> !member.getAddress().isEmpty())
@@ -178,18 +182,14 @@ public final class GrpcConnector implements Connector {
       return ids;
     } catch (StatusRuntimeException failed) {
       return Map.of();
-    } finally {
-      channel.shutdownNow();
     }
   }
 
   @Override
   public void drain(String address, boolean out, boolean persist, Duration timeout) {
-    ManagedChannel channel = channel(target(address));
+    DrainRequest request = DrainRequest.newBuilder().setEnd(!out).setPersist(persist).build();
     try {
-      DrainResponse response =
-          admin(channel, timeout)
-              .drain(DrainRequest.newBuilder().setEnd(!out).setPersist(persist).build());
+      DrainResponse response = call(address, timeout, node -> node.drain(request));
       if (persist && !response.getPersisted()) {
         throw new CommandException(
             ExitCode.NEGATIVE,
@@ -201,8 +201,6 @@ public final class GrpcConnector implements Connector {
           ? new CommandException(ExitCode.UNAVAILABLE, address + ": " + failure.reason())
           : new CommandException(
               ExitCode.REJECTED, address + ": " + failure.reason() + ": " + failure.remedy());
-    } finally {
-      channel.shutdownNow();
     }
   }
 
@@ -227,27 +225,13 @@ public final class GrpcConnector implements Connector {
     return admin.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  /// Looks the name up here: gRPC would log a stack trace for an unknown one.
-  private static InetSocketAddress target(String address) {
-    HostPort parsed = HostPort.parse(address);
-    return new InetSocketAddress(parsed.host(), parsed.port());
-  }
-
   private NodeReport ask(String address, Duration timeout) {
-    InetSocketAddress target = target(address);
-    if (target.isUnresolved()) {
-      return new NodeReport.Unreachable(address, "no such host: " + target.getHostString());
-    }
-    ManagedChannel channel = channel(target);
     try {
-      StatusResponse response = admin(channel, timeout).status(StatusRequest.getDefaultInstance());
-      return report(address, response);
+      return report(
+          address, call(address, timeout, node -> node.status(StatusRequest.getDefaultInstance())));
     } catch (StatusRuntimeException e) {
-
       NodeFailure failure = NodeFailure.of(e);
       return new NodeReport.Unreachable(address, failure.reason(), failure.remedy());
-    } finally {
-      channel.shutdownNow();
     }
   }
 

@@ -5,6 +5,7 @@ import dengine.client.connection.WireErrors;
 import dengine.tls.TlsProblem;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.net.UnknownHostException;
 import java.util.Optional;
 
 /// The reason why a request to a node failed, and what the user can do about it.
@@ -14,6 +15,9 @@ record NodeFailure(String reason, String remedy) {
 
   static NodeFailure of(StatusRuntimeException failure) {
     Status status = failure.getStatus();
+    if (status.getCause() instanceof UnknownHostException) {
+      return new NodeFailure(String.valueOf(status.getDescription()), "");
+    }
     if (isNotGrpc(status)) {
       return new NodeFailure("responds, but not with gRPC: is this the HTTP address?", "");
     }

@@ -1,6 +1,7 @@
 package dengine.cli.etcd;
 
 import com.google.protobuf.ByteString;
+import dengine.net.Channels;
 import dengine.proto.etcd.KVGrpc;
 import dengine.proto.etcd.MaintenanceGrpc;
 import dengine.proto.etcd.PutRequest;
@@ -10,7 +11,6 @@ import dengine.proto.etcd.TxnRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 
 /// Makes typical etcd client calls to train the AOT cache. Without them, the first etcd client
@@ -24,8 +24,7 @@ public final class EtcdTraining {
 
   /// Makes the calls at a server, `host:port`.
   public static void run(String address) {
-    ManagedChannel channel =
-        NettyChannelBuilder.forTarget(address).proxyDetector(_ -> null).usePlaintext().build();
+    ManagedChannel channel = Channels.to(address, 0, null).build();
     try {
       for (int round = 0; round < ROUNDS; round++) {
         call(channel);

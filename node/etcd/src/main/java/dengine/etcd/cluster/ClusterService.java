@@ -12,6 +12,7 @@ import dengine.etcd.call.EtcdContext;
 import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.call.OperatorCalls;
 import dengine.grpc.call.Calls;
+import dengine.net.Address;
 import dengine.proto.etcd.ClusterGrpc;
 import dengine.proto.etcd.Member;
 import dengine.proto.etcd.MemberAddRequest;
@@ -219,12 +220,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private static String address(String text) {
     try {
       URI url = URI.create(text.strip());
-      if (url.getHost() != null
-          && url.getPort() > 0
+      // Not getHost(), which is null for a name with an underscore.
+      String authority = String.valueOf(url.getAuthority());
+      String address = authority.substring(authority.indexOf('@') + 1);
+      if (Address.isEndpoint(address)
           && url.getScheme() != null
           && url.getPath().isEmpty()
           && List.of("http", "https").contains(url.getScheme())) {
-        return url.getHost() + ":" + url.getPort();
+        return address;
       }
     } catch (IllegalArgumentException invalid) {
       // Reported below.

@@ -53,6 +53,8 @@ public final class AdminCalls implements AutoCloseable {
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
+  private static final Context.Key<Boolean> REMOTE = Context.key("dengine-remote-admin");
+
   private final Admin admin;
   private final ServiceOptions options;
   private final Semaphore changes = new Semaphore(MAX_CHANGES);
@@ -83,7 +85,7 @@ public final class AdminCalls implements AutoCloseable {
 
   private <R> void run(StreamObserver<R> caller, Semaphore permits, Function<Admin, R> operation) {
     // Not an interrupt, which would close files that the operation is using.
-    Context.CancellableContext context = Context.ROOT.withCancellation();
+    Context.CancellableContext context = Context.ROOT.withValue(REMOTE, true).withCancellation();
     if (caller instanceof ServerCallStreamObserver<R> call) {
       // Without a handler, responding to a caller that has gone away would throw.
       call.setOnCancelHandler(context::close);
@@ -92,9 +94,10 @@ public final class AdminCalls implements AutoCloseable {
     start(caller, permits, context.wrap(() -> Calls.respond(caller, operation.apply(within))));
   }
 
-  /// Whether the current thread works for a remote caller that has gone away.
+  /// Whether the current thread works for a remote caller that has gone away. The context of an
+  /// application's own gRPC server does not count.
   public static boolean isCancelled() {
-    return Context.current().isCancelled();
+    return REMOTE.get() != null && Context.current().isCancelled();
   }
 
   /// Whether the node was taken out of service.

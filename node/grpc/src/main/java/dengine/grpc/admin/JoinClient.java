@@ -6,9 +6,8 @@ import dengine.api.InvalidRequestException;
 import dengine.api.MembershipChangeRefusedException;
 import dengine.api.NewMember;
 import dengine.grpc.call.WireError;
-import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.peer.NodeAddress;
 import dengine.grpc.peer.PeerSecurity;
+import dengine.net.Address;
 import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.cluster.ClusterMembership;
 import dengine.proto.cluster.JoinRequest;
@@ -27,7 +26,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -93,7 +91,7 @@ public final class JoinClient {
     if (seeds.isEmpty()) {
       throw new IllegalArgumentException("no member to ask, permitted: one host:port or more");
     }
-    seeds.forEach(NodeAddress::parse);
+    seeds.forEach(Address::parse);
     this.seeds = List.copyOf(seeds);
     this.next = seeds.getFirst();
     this.nextLogAt = System.nanoTime();
@@ -156,7 +154,7 @@ public final class JoinClient {
   private static Optional<Found> probe(String address, PeerSecurity security, String machine) {
     ManagedChannel channel = null;
     try {
-      channel = connect(address, security, 0);
+      channel = security.channelTo(address, 0).build();
       Deadline longest = Deadline.after(LONGEST_PROBE.toNanos(), TimeUnit.NANOSECONDS);
       StatusResponse status = status(channel, longest);
       return status.getLastIndex() == 0
@@ -177,13 +175,6 @@ public final class JoinClient {
         channel.shutdownNow();
       }
     }
-  }
-
-  private static ManagedChannel connect(String address, PeerSecurity security, int attempt) {
-    return security
-        .secure(NettyChannelBuilder.forAddress(GrpcTransport.target(address)), attempt)
-        .proxyDetector(host -> null)
-        .build();
   }
 
   /// Joins the cluster. Returns when the node is a member.
@@ -277,7 +268,7 @@ public final class JoinClient {
       // backoff.
       ManagedChannel channel = null;
       try {
-        channel = connect(asked, security, attempts);
+        channel = security.channelTo(asked, attempts).build();
         long left = Math.min(LONGEST_CALL.toNanos(), deadline - System.nanoTime());
         return question.apply(channel, Deadline.after(left, TimeUnit.NANOSECONDS));
       } catch (StatusRuntimeException rejection) {

@@ -9,7 +9,7 @@ import dengine.api.NotLeaderException;
 import dengine.engine.spi.MetaStore;
 import dengine.grpc.call.WireError;
 import dengine.grpc.peer.MachineKind;
-import dengine.grpc.peer.NodeAddress;
+import dengine.net.Address;
 import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.cluster.JoinRequest;
 import dengine.proto.cluster.JoinResponse;
@@ -81,7 +81,7 @@ public record JoinRequests(
           "node_role", role, NodeRole.NODE_ROLE_LEARNER.getNumber() + " (learner)");
     }
     try {
-      NodeAddress.parse(request.getAddress());
+      Address.parse(request.getAddress());
     } catch (IllegalArgumentException e) {
       throw new InvalidRequestException("address", request.getAddress(), "host:port");
     }

@@ -2,6 +2,7 @@ package dengine.grpc.peer;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dengine.net.Address;
 import dengine.raft.Message;
 import dengine.raft.Position;
 import java.util.List;
@@ -44,7 +45,7 @@ final class AddressNotice {
     }
     String address = new String(bytes, US_ASCII);
     try {
-      return ADDRESS.matcher(address).matches() && NodeAddress.parse(address).port() != 0
+      return ADDRESS.matcher(address).matches() && Address.parse(address).port() != 0
           ? address
           : null;
     } catch (IllegalArgumentException invalid) {

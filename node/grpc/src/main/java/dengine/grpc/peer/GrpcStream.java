@@ -1,11 +1,11 @@
 package dengine.grpc.peer;
 
+import dengine.net.Channels;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
@@ -32,15 +32,11 @@ final class GrpcStream implements PacketStream {
 
   @Override
   public void open(InetSocketAddress target, Handshake handshake) {
-    NettyChannelBuilder builder = NettyChannelBuilder.forAddress(target);
     ManagedChannel opened =
-        (tls == null ? builder.usePlaintext() : builder.sslContext(tls))
+        Channels.to(target, tls, "")
             .channelType(NioSocketChannel.class)
             .eventLoopGroup(loop)
             .directExecutor()
-            // Peers are reached directly, whatever proxy the machine is configured with.
-            .proxyDetector(host -> null)
-            .disableRetry()
             .maxInboundMessageSize(1024)
             .build();
     channel = opened;

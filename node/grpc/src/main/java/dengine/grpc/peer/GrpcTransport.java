@@ -10,13 +10,12 @@ import dengine.grpc.auth.PasswordAuthenticator;
 import dengine.grpc.call.RequestCounter;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.server.GrpcServer;
+import dengine.net.Address;
 import dengine.proto.v1.StatusResponse;
 import dengine.raft.Message;
 import dengine.tls.NodeCertificates;
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -26,9 +25,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.BindException;
-import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -134,7 +131,7 @@ public final class GrpcTransport implements Transport {
   private GrpcServer newServer(Duration patience) throws IOException {
     return new GrpcServer(
         new GrpcServer.Options(
-            NodeAddress.parse(options.listen()).resolved(),
+            Address.parse(options.listen()).toListen(),
             security.certificates(),
             options.maxMessageBytes(),
             options.maxCallsPerConnection(),
@@ -233,7 +230,7 @@ public final class GrpcTransport implements Transport {
 
   /// The address for clients and peers on the same machine: the configured host, the actual port.
   public String address() {
-    return NodeAddress.parse(options.listen()).host() + ":" + port();
+    return Address.parse(options.listen()).host() + ":" + port();
   }
 
   /// Sets the address of a peer, or changes it. The name is resolved at each attempt to connect. An
@@ -252,7 +249,7 @@ public final class GrpcTransport implements Transport {
       return;
     }
     try {
-      NodeAddress.parse(address);
+      Address.parse(address);
     } catch (IllegalArgumentException e) {
       log.warn(
           "address of " + id, "not connected peer=" + id + " reason=\"" + e.getMessage() + "\"");
@@ -298,24 +295,11 @@ public final class GrpcTransport implements Transport {
     int connectMillis = (int) options.connectTimeout().toMillis();
     return dialled.add(
         security
-            .secure(NettyChannelBuilder.forAddress(target(address)), 0)
+            .channelTo(address, 0)
             .channelType(NioSocketChannel.class)
             .eventLoopGroup(loops)
-            .proxyDetector(host -> null)
-            .disableRetry()
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis)
             .build());
-  }
-
-  /// Looks a member's address up for a call.
-  ///
-  /// @throws StatusRuntimeException if there is no such host
-  public static InetSocketAddress target(String address) {
-    try {
-      return NodeAddress.parse(address).target();
-    } catch (UnknownHostException e) {
-      throw Status.UNAVAILABLE.withDescription("no such host: " + address).asRuntimeException();
-    }
   }
 
   /// The event loops, which read and write the network: services encode their responses and run

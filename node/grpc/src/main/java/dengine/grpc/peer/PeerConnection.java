@@ -1,12 +1,11 @@
 package dengine.grpc.peer;
 
 import dengine.engine.spi.Capacity;
+import dengine.net.Address;
+import dengine.net.Lookup;
 import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslContext;
-import io.netty.util.NetUtil;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -65,25 +64,11 @@ final class PeerConnection implements Connection {
     long now = System.nanoTime();
     checkedAt = now;
     echoAskedAt = now;
-    NodeAddress peer = NodeAddress.parse(address);
-    if (NetUtil.isValidIpV4Address(peer.host()) || peer.host().startsWith("[")) {
-      resolve(peer, attempt);
-    } else {
-      Thread.ofPlatform().daemon().name("dengine-lookup").start(() -> resolve(peer, attempt));
-    }
-  }
-
-  /// Names are resolved at each attempt, because a node may return at another address, and on their
-  /// own thread, because a lookup can take many seconds. gRPC's resolver would log a warning with a
-  /// stack trace for every attempt. Successive attempts use the addresses of a name in turn.
-  private void resolve(NodeAddress peer, int attempt) {
-    try {
-      InetAddress[] all = InetAddress.getAllByName(peer.host());
-      var target = new InetSocketAddress(all[Math.floorMod(attempt, all.length)], peer.port());
-      onLoop(() -> connect(target));
-    } catch (UnknownHostException e) {
-      onLoop(() -> owner.lost(this, "no such host: " + peer.host()));
-    }
+    Lookup.start(
+        Address.parse(address),
+        attempt,
+        target -> onLoop(() -> connect(target)),
+        why -> onLoop(() -> owner.lost(this, why)));
   }
 
   private void connect(InetSocketAddress target) {

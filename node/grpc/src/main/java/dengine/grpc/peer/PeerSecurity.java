@@ -1,6 +1,8 @@
 package dengine.grpc.peer;
 
 import dengine.grpc.auth.ConnectionTrust;
+import dengine.net.Address;
+import dengine.net.Channels;
 import dengine.tls.NodeCertificates;
 import dengine.tls.NodeTls;
 import dengine.tls.TlsFileException;
@@ -43,16 +45,17 @@ public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
     return certificates != null && certificates.mode().connectsByTls();
   }
 
-  /// Prepares a channel to a peer.
+  /// Prepares a channel to a peer. Looks its name up, and so may block.
   ///
-  /// @param failures attempts that failed since the last success. A node that only prefers TLS
-  ///     tries two by two: the peer may not have its certificates yet
-  public NettyChannelBuilder secure(NettyChannelBuilder channel, int failures) {
-    SslContext tls = tls(failures);
-    return tls == null ? channel.usePlaintext() : channel.sslContext(tls);
+  /// @param address `host:port`
+  /// @param failures attempts that failed since the last success
+  /// @throws io.grpc.StatusRuntimeException if there is no such host
+  public NettyChannelBuilder channelTo(String address, int failures) {
+    return Channels.to(address, failures, tls(failures));
   }
 
-  /// What protects a connection to a peer after so many failures; null for nothing.
+  /// What protects a connection to a peer after so many failures; null for nothing. A node that
+  /// only prefers TLS tries each way twice, because the peer may not have its certificates yet.
   @Nullable SslContext tls(int failures) {
     if (certificates == null || !certificates.mode().connectsByTls()) {
       return null;
@@ -115,7 +118,7 @@ public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
   /// Whether other machines may reach this address.
   private static boolean isReachable(String listen) {
     try {
-      return !NodeAddress.parse(listen).resolved().getAddress().isLoopbackAddress();
+      return !Address.parse(listen).toListen().getAddress().isLoopbackAddress();
     } catch (UnknownHostException e) {
       return true;
     }

@@ -49,8 +49,10 @@ public final class AdminRouting {
 
   private final LeaderRouting routing;
   private final ClientLoop loop;
-  /// Dials by address: successive ones use a name's addresses in turn.
+
+  /// How often each address was dialled.
   private final Map<String, Integer> dials = new ConcurrentHashMap<>();
+
   private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
   private final Set<FailoverStream<?>> watches = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
@@ -158,7 +160,7 @@ public final class AdminRouting {
     CompletableFuture<ManagedChannel> dialled = new CompletableFuture<>();
     loop.dial(
         address,
-        dials.merge(address, 1, Integer::sum),
+        dials.merge(address, 1, Integer::sum) - 1,
         channel -> {
           if (!dialled.complete(channel)) {
             channel.shutdownNow();

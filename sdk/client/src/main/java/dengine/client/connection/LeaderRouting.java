@@ -3,6 +3,7 @@ package dengine.client.connection;
 import dengine.api.Member;
 import dengine.api.RejectedException;
 import dengine.client.ClientLoop;
+import dengine.net.Address;
 import dengine.proto.v1.Welcome;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -308,7 +309,7 @@ public final class LeaderRouting {
         return Optional.of(endpoint);
       }
     }
-    return !ServerAddress.isAddress(address) || endpoints.size() >= MAX_ENDPOINTS
+    return !Address.isEndpoint(address) || endpoints.size() >= MAX_ENDPOINTS
         ? Optional.empty()
         : Optional.of(add(address));
   }

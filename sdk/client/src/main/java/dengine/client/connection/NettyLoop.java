@@ -1,6 +1,9 @@
 package dengine.client.connection;
 
 import dengine.client.ClientLoop;
+import dengine.net.Address;
+import dengine.net.Channels;
+import dengine.net.Lookup;
 import dengine.tls.ClientTls;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -91,8 +94,8 @@ public final class NettyLoop implements ClientLoop {
   @Override
   public void dial(
       String address, int attempt, Consumer<ManagedChannel> dialled, Consumer<String> failed) {
-    ServerAddress.resolve(
-        address,
+    Lookup.start(
+        Address.parse(address),
         attempt,
         found -> {
           TokenAuthenticator current = authenticator;
@@ -111,27 +114,20 @@ public final class NettyLoop implements ClientLoop {
   }
 
   private ManagedChannel channel(InetSocketAddress target, String address) {
-    return secured(NettyChannelBuilder.forAddress(target), address)
+    NettyChannelBuilder channel =
+        Channels.to(target, tls == null ? null : tls.context(), serverName);
+    if (authenticator != null) {
+      channel.intercept(authenticator.at(address));
+    }
+    return channel
         .channelType(NioSocketChannel.class)
         .eventLoopGroup(loop)
         .directExecutor()
-        .disableRetry()
         .keepAliveTime(10, TimeUnit.SECONDS)
         .keepAliveTimeout(5, TimeUnit.SECONDS)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) connectTimeout.toMillis())
         .maxInboundMessageSize(MAX_RESPONSE_BYTES)
         .build();
-  }
-
-  private NettyChannelBuilder secured(NettyChannelBuilder channel, String address) {
-    if (authenticator != null) {
-      channel.intercept(authenticator.at(address));
-    }
-    if (tls == null) {
-      return channel.usePlaintext();
-    }
-    NettyChannelBuilder secured = channel.sslContext(tls.context());
-    return serverName.isEmpty() ? secured : secured.overrideAuthority(serverName);
   }
 
   @Override

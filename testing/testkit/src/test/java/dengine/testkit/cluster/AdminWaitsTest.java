@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dengine.api.Admin;
 import dengine.api.MembershipChangeRefusedException;
 import dengine.client.GrpcClient;
+import io.grpc.Context;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -91,6 +92,22 @@ final class AdminWaitsTest {
     }
 
     Cluster.await("the end of the retries", () -> !isAnyCallIn("retry"));
+  }
+
+  /// An application calls us from a handler of its own gRPC server, after that has responded.
+  @Test
+  void callsIgnoreTheCancelledContextOfTheApplication() throws Exception {
+    Context.CancellableContext responded = Context.current().withCancellation();
+    responded.close();
+    try (GrpcClient client = GrpcClient.connect(cluster.endpoints())) {
+      assertThat(responded.call(() -> client.admin().members())).hasSize(3);
+    }
+    cluster.isolate(follower);
+    admin.demote(follower);
+
+    healOnceWaiting(() -> responded.run(() -> admin.promote(List.of(follower))));
+
+    assertThat(cluster.engine(leader).node().membership().membership().voters()).hasSize(3);
   }
 
   private static boolean isAnyCallIn(String method) {

@@ -151,7 +151,8 @@ final class EtcdEndpointsTest {
             .memberAdd(
                 MemberAddRequest.newBuilder()
                     .setIsLearner(true)
-                    .addPeerURLs("http://127.0.0.1:9") // never dialled: the network is in memory
+                    .addPeerURLs(
+                        "http://_store.invalid:9") // never dialled: the network is in memory
                     .build())
             .getMember();
     long added = member.getID();
