@@ -15,13 +15,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Parses a transaction in the format of `etcdctl txn`: conditions, operations on success, and
 /// operations on failure. Each empty line ends a part, unless there is a `then` or `else` label.
-/// Lines that start with # are comments. A layout that can be read in two ways is rejected.
+/// Lines that start with # are comments, whose words have no effect.
 ///
 /// ```
 /// mod("leader") = "0"
@@ -35,6 +36,8 @@ final class TransactionText {
 
   /// May stand on a line before the second and the third part.
   private static final List<String> NAMES = List.of("then", "else");
+
+  private static final String USE_LABELS = "label the parts with the lines 'then' and 'else'";
 
   private static final Pattern MISSPELLED_LABEL = Pattern.compile("(?i)(then|else)\\b");
 
@@ -64,17 +67,19 @@ final class TransactionText {
   /// Reads a transaction.
   ///
   /// @param encoding of keys and values
+  /// @param warnings is told if the layout may not mean what its author intended
   /// @throws CommandException naming the line that makes no sense
-  static Transaction parse(String text, Encoding encoding) {
+  static Transaction parse(String text, Encoding encoding, Consumer<String> warnings) {
     // Each of several concatenated files may start with a byte-order mark.
     return new TransactionText(encoding)
         .parse(
             text.lines()
                 .map(it -> (it.startsWith("\uFEFF") ? it.substring(1) : it).strip())
-                .toList());
+                .toList(),
+            warnings);
   }
 
-  private Transaction parse(List<String> lines) {
+  private Transaction parse(List<String> lines, Consumer<String> warnings) {
     List<Condition> conditions = new ArrayList<>();
     List<List<Operation>> operations = List.of(new ArrayList<>(), new ArrayList<>());
     boolean hasElse = lines.contains("else");
@@ -98,7 +103,7 @@ final class TransactionText {
       } else {
         Operation operation = operation(content);
         if (part == 0 && hasThen) {
-          throw unclearPart(line);
+          throw unclearPart();
         }
         part = hasThen || hasElse ? Math.max(part, 1) : next(part, gap, !conditions.isEmpty());
         operations.get(part - 1).add(operation);
@@ -106,7 +111,12 @@ final class TransactionText {
       gap.clear();
     }
     if (ambiguousLine != 0 && operations.getLast().isEmpty()) {
-      throw unclearPart(ambiguousLine);
+      warnings.accept(
+          "warning: line "
+              + ambiguousLine
+              + ": the success part begins here, because the"
+              + " empty lines around a comment count as one; "
+              + USE_LABELS);
     }
     if (operations.getFirst().isEmpty() && operations.getLast().isEmpty()) {
       throw CommandException.usage("the transaction has no operations: see --help");
@@ -120,46 +130,24 @@ final class TransactionText {
 
   /// Returns the part that follows these empty lines and comments.
   ///
-  /// Two empty lines skip the success part, unless they only set off a comment. If that comment
-  /// could stand for an empty success part, only a third part shows that it does not.
+  /// Two empty lines skip the success part, unless they only set off a comment.
   private int next(int part, List<String> gap, boolean conditional) {
     int empty = Collections.frequency(gap, "");
     if (empty >= 2 && gap.getLast().isEmpty() && !gap.get(gap.size() - 2).isEmpty()) {
       empty = 1;
-      if (part == 0 && conditional && mayBeEmptyPart(gap)) {
+      if (part == 0 && conditional && Collections.indexOfSubList(gap, List.of("", "")) >= 0) {
         ambiguousLine = line;
       }
     }
     // Without conditions, a failure part would never run.
     if (part + empty > (conditional ? 2 : 1)) {
-      throw unclearPart(line);
+      throw unclearPart();
     }
     return part + empty;
   }
 
-  private boolean mayBeEmptyPart(List<String> gap) {
-    return Collections.indexOfSubList(gap, List.of("", "")) >= 0
-        || gap.stream().map(it -> it.replaceFirst("^#+", "").strip()).anyMatch(this::isOperation);
-  }
-
-  private boolean isOperation(String content) {
-    if (content.isEmpty()) {
-      return false;
-    }
-    try {
-      var _ = operation(content);
-      return true;
-    } catch (CommandException prose) {
-      return false;
-    }
-  }
-
-  private static CommandException unclearPart(int line) {
-    return CommandException.usage(
-        "line "
-            + line
-            + ": it is unclear which part begins here; label the parts with the lines"
-            + " 'then' and 'else'");
+  private CommandException unclearPart() {
+    return wrong("it is unclear which part begins here; " + USE_LABELS);
   }
 
   private Condition condition(String content) {

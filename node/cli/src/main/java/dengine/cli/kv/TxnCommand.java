@@ -61,7 +61,7 @@ public final class TxnCommand extends ClusterCommand {
 
   @Override
   public Integer call() throws IOException {
-    Transaction transaction = TransactionText.parse(read(), format.encoding);
+    Transaction transaction = TransactionText.parse(read(), format.encoding, context::report);
     TransactionResult result = cluster.withClient(context, client -> client.commit(transaction));
     List<KeyValue> found = found(transaction, result);
     switch (format.outputOr(OutputFormat.TABLE)) {

@@ -14,6 +14,8 @@ import dengine.api.Transaction;
 import dengine.cli.context.CommandException;
 import dengine.cli.output.Encoding;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,24 +24,45 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class TransactionTextTest {
 
+  private final List<String> warnings = new ArrayList<>();
+
   @ParameterizedTest
   @ValueSource(strings = {"", "\n", "\n\n", "\n# more\n", "# more\n\n", "\n# more\n\n", "\uFEFF"})
   void emptyLinesAndCommentsDoNotEndALabeledPart(String gap) {
     String operations = "get a\n" + gap + "get b";
 
-    assertThat(TransactionText.parse("ver(a) = 0\nelse\n" + operations, Encoding.UTF8))
+    assertThat(parse("ver(a) = 0\nelse\n" + operations))
         .isEqualTo(
             Transaction.when(Condition.absent("a"))
                 .otherwise(Operation.get("a"), Operation.get("b")));
-    assertThat(TransactionText.parse("ver(a) = 0\nthen\n" + operations, Encoding.UTF8))
+    assertThat(parse("ver(a) = 0\nthen\n" + operations))
         .isEqualTo(
             Transaction.when(Condition.absent("a")).then(Operation.get("a"), Operation.get("b")));
   }
 
-  @Test
-  void aHeadingBetweenEmptyLinesDoesNotSkipTheSuccessPart() {
-    assertThat(TransactionText.parse("ver(a) = 0\n\n#\n# get the owner\n\nget a", Encoding.UTF8))
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "#\n# get the owner",
+        "# delete leftovers",
+        "#put a 1",
+        "## get a --prefix",
+        "# touch a\n\n# del b",
+        "# else",
+        "# ver(b) = 1",
+        "# it's \"open"
+      })
+  void aCommentBetweenEmptyLinesDoesNotSkipTheSuccessPart(String comment) {
+    assertThat(parse("ver(a) = 0\n\n" + comment + "\n\nget a"))
         .isEqualTo(Transaction.when(Condition.absent("a")).then(Operation.get("a")));
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  void twoEmptyLinesBeforeACommentStartTheSuccessPartWithAWarning() {
+    assertThat(parse("ver(a) = 0\n\n\n# note\n\nget a"))
+        .isEqualTo(Transaction.when(Condition.absent("a")).then(Operation.get("a")));
+    assertThat(warnings).singleElement().asString().contains("line 6: the success part begins");
   }
 
   @Test
@@ -53,7 +76,7 @@ final class TransactionTextTest {
         del --prefix /d/
         """;
 
-    assertThat(TransactionText.parse(text, Encoding.UTF8))
+    assertThat(parse(text))
         .isEqualTo(
             Transaction.when(Condition.value("a\\n", "\t\\n"))
                 .then(
@@ -74,7 +97,7 @@ final class TransactionTextTest {
         "\nver(a) = 0\n\nthen\n\nget a\n\nelse\n\nget b"
       })
   void commentsAndLabelsDoNotMoveOperationsToAnotherPart(String text) {
-    assertThat(TransactionText.parse(text, Encoding.UTF8))
+    assertThat(parse(text))
         .isEqualTo(
             Transaction.when(Condition.absent("a"))
                 .then(Operation.get("a"))
@@ -85,7 +108,7 @@ final class TransactionTextTest {
   @ValueSource(
       strings = {"ver(a) = 0\n\n\nget a\n\n", "ver(a) = 0\n\n# success\n\n# failure\nget a"})
   void twoEmptyLinesSkipTheSuccessPart(String text) {
-    assertThat(TransactionText.parse(text, Encoding.UTF8))
+    assertThat(parse(text))
         .isEqualTo(Transaction.when(Condition.absent("a")).otherwise(Operation.get("a")));
   }
 
@@ -107,7 +130,7 @@ final class TransactionTextTest {
         del l
         """;
 
-    assertThat(TransactionText.parse(text, Encoding.UTF8))
+    assertThat(parse(text))
         .isEqualTo(
             Transaction.when(
                     Condition.value("a b", "1"),
@@ -136,7 +159,7 @@ final class TransactionTextTest {
         delete /f/ --prefix
         """;
 
-    assertThat(TransactionText.parse(text, Encoding.UTF8))
+    assertThat(parse(text))
         .isEqualTo(
             Transaction.when(
                     Condition.lease(Bytes.of("a"), Comparison.EQUAL, 255),
@@ -151,11 +174,8 @@ final class TransactionTextTest {
 
   @Test
   void partsMayBeEmptyOrMissing() {
-    assertThat(TransactionText.parse("\nput a 1", Encoding.UTF8))
-        .isEqualTo(Transaction.of(Operation.put("a", "1")));
-    assertThat(
-            TransactionText.parse(
-                "ver(a) = 0\n\n\nelse\n\n# the winner\nget a\n\n\n", Encoding.UTF8))
+    assertThat(parse("\nput a 1")).isEqualTo(Transaction.of(Operation.put("a", "1")));
+    assertThat(parse("ver(a) = 0\n\n\nelse\n\n# the winner\nget a\n\n\n"))
         .isEqualTo(Transaction.when(Condition.absent("a")).otherwise(Operation.get("a")));
   }
 
@@ -163,7 +183,7 @@ final class TransactionTextTest {
   void longValuesAreWords() {
     String long1 = "x".repeat(1 << 20);
 
-    assertThat(TransactionText.parse("\nput a \"" + long1 + "\"", Encoding.UTF8))
+    assertThat(parse("\nput a \"" + long1 + "\""))
         .isEqualTo(Transaction.of(Operation.put("a", long1)));
   }
 
@@ -199,8 +219,6 @@ final class TransactionTextTest {
         "`\n\nput a 1` | line 3: it is unclear which part begins here",
         "`ver(a) = 0\n\nget a\n\nget b\n\nget c` | line 7: it is unclear which part begins here",
         "`\nput a 1\n\nput b 1` | line 4: it is unclear which part begins here",
-        "`ver(a) = 0\n\n# put a 1\n\ndel b` | line 5: it is unclear which part begins here",
-        "`ver(a) = 0\n\n\n# failure\n\ndel b` | line 6: it is unclear which part begins here",
         "`ver(a) = 0\n\ndel b\nthen\ndel c` | line 3: it is unclear which part begins here",
         "`then\nput a 1\n\nver(a) = 0\nthen\ndel b` | line 4: conditions must come first",
         "`then\nput a 1\nElse:\ndel b` | line 3: write 'then' and 'else' in lowercase",
@@ -209,8 +227,12 @@ final class TransactionTextTest {
         "ver(a) = 0 | has no operations",
       })
   void wrongLinesAreNamed(String text, String why) {
-    assertThatThrownBy(() -> TransactionText.parse(text, Encoding.UTF8))
+    assertThatThrownBy(() -> parse(text))
         .isInstanceOf(CommandException.class)
         .hasMessageContaining(why);
+  }
+
+  private Transaction parse(String text) {
+    return TransactionText.parse(text, Encoding.UTF8, warnings::add);
   }
 }
