@@ -8,27 +8,25 @@ import dengine.kv.access.GuardedStore;
 import dengine.kv.access.LeasePermissions;
 import dengine.kv.command.CommandEncoder;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.request.RequestContext;
 import dengine.raft.Renewal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /// Renews leases on the leader without waiting for the log. The leader confirms its leadership as
 /// for a linearizable read, so any successor is elected after the request arrived, and then gives
 /// every lease its full TTL.
-///
-/// @param caller null for the application
-record LeaderRenewal(Node node, GuardedStore store, @Nullable Caller caller, List<Long> ids) {
+record LeaderRenewal(Node node, GuardedStore store, RequestContext context, List<Long> ids) {
 
   private record Found(Renewal renewal, List<LeaseStatus> renewed) {}
 
   /// Completes with the renewed leases, or with nothing if the request must go through the log.
   /// That is the case if a lease is missing or about to expire, or if the caller lacks permission.
-  CompletableFuture<Optional<List<LeaseStatus>>> start(Duration timeout) {
-    return node.read(false, this::find, Runnable::run, timeout)
+  CompletableFuture<Optional<List<LeaseStatus>>> start() {
+    return node.read(false, this::find, Runnable::run, context.deadline())
         .thenCompose(
             found ->
                 found.isEmpty()
@@ -50,8 +48,7 @@ record LeaderRenewal(Node node, GuardedStore store, @Nullable Caller caller, Lis
       Duration ttl = Duration.ofMillis(lease.ttl());
       renewed.add(new LeaseStatus(id, ttl, ttl, List.of()));
     }
-    AccessRules rules = store.rules();
-    if (caller != null && LeasePermissions.missingToRenew(store, rules, caller, ids).isPresent()) {
+    if (!isPermitted()) {
       return Optional.empty();
     }
     var renewal =
@@ -61,5 +58,16 @@ record LeaderRenewal(Node node, GuardedStore store, @Nullable Caller caller, Lis
             ids,
             all -> CommandEncoder.renewals(all, node.maxCommandBytes()));
     return Optional.of(new Found(renewal, List.copyOf(renewed)));
+  }
+
+  private boolean isPermitted() {
+    Caller caller = context.caller();
+    AccessRules rules = store.rules();
+    if (caller == null || rules.isAdministrator(caller)) {
+      return true;
+    }
+    return context.restrictsRenewals()
+        ? LeasePermissions.missingToRenew(store, rules, caller, ids).isEmpty()
+        : rules.knows(caller);
   }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Auth;
 import dengine.api.Client;
+import dengine.api.LeaseRequest;
+import dengine.api.LeaseStatus;
 import dengine.api.Permission;
 import dengine.api.PermissionDeniedException;
 import dengine.api.Role;
@@ -12,6 +14,8 @@ import dengine.api.TimeToLive;
 import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
 import dengine.kv.access.Caller;
+import dengine.kv.request.Request;
+import dengine.kv.request.RequestContext;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,6 +24,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
@@ -27,28 +32,73 @@ final class LeasePermissionsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 4})
-  void aUserCannotUseALeaseThatHasAnotherUsersKey(int version, @TempDir Path directory) {
+  void aUserCannotAttachAKeyToALeaseThatHasAnotherUsersKey(int version, @TempDir Path directory) {
     try (EmbeddedEngine engine =
         EmbeddedEngine.builder(EngineConfig.of(directory)).store(storeOf(version)).start()) {
-      var unused = engine.waitReady(Duration.ofSeconds(30));
+      enableAuthentication(engine);
       Client ada = addUser(engine, "ada");
       Client bob = addUser(engine, "bob");
-      Auth auth = engine.admin().auth();
-      auth.addUser("root", Optional.empty());
-      auth.grant("root", Role.ADMIN);
-      auth.enable();
       long lease = ada.leases().grant(Duration.ofHours(1)).id();
 
       ada.put("ada/lock", "", TimeToLive.of(lease));
 
       assertThatThrownBy(() -> bob.put("bob/key", "", TimeToLive.of(lease)))
           .hasMessage("user bob may not write all keys that are attached to the lease");
-      assertThatThrownBy(() -> bob.leases().renew(lease))
-          .isInstanceOf(PermissionDeniedException.class);
       assertThat(engine.store().keysOfLease(lease)).isOne();
       engine.client().put("a key of the application", "", TimeToLive.of(lease));
       ada.leases().renew(lease);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, false", "3, true", "4, false", "4, true"})
+  void anyUserRenewsALeaseUnlessTheProtocolRestrictsThat(
+      int version, boolean throughLog, @TempDir Path directory) {
+    try (EmbeddedEngine engine =
+        EmbeddedEngine.builder(EngineConfig.of(directory)).store(storeOf(version)).start()) {
+      enableAuthentication(engine);
+      Client ada = addUser(engine, "ada");
+      var unused = addUser(engine, "bob");
+      Caller bob = caller(engine, "bob");
+      long lease = ada.leases().grant(Duration.ofHours(1)).id();
+      ada.put("ada/lock", "", TimeToLive.of(lease));
+      // The leader does not renew from memory if one of the leases is missing.
+      var renew =
+          new Request.Lease(
+              new LeaseRequest.Renew(throughLog ? List.of(lease, 1L) : List.of(lease)));
+      RequestContext asBob = RequestContext.ofRemote(bob, Duration.ofSeconds(30));
+
+      for (RequestContext context : List.of(asBob, asBob.withForwarding())) {
+        LeaseStatus renewed = engine.requests().submit(renew, context).join().getFirst();
+        assertThat(renewed.remaining()).isEqualTo(Duration.ofHours(1));
+        assertThat(renewed.keys()).isEmpty();
+        assertDenied(engine, renew, context.withRestrictedRenewals(), "one of its keys");
+        assertDenied(engine, renew, context.as(Caller.NOBODY), "authenticate first");
+      }
+      engine.admin().auth().removeUser("bob");
+      assertDenied(engine, renew, asBob, "authenticate first");
+      assertDenied(engine, renew, asBob.withForwarding(), "authenticate first");
+    }
+  }
+
+  private static void assertDenied(
+      EmbeddedEngine engine, Request<?> request, RequestContext context, String why) {
+    assertThatThrownBy(() -> engine.requests().submit(request, context).join())
+        .cause()
+        .isInstanceOf(PermissionDeniedException.class)
+        .hasMessageContaining(why);
+  }
+
+  private static void enableAuthentication(EmbeddedEngine engine) {
+    var unused = engine.waitReady(Duration.ofSeconds(30));
+    Auth auth = engine.admin().auth();
+    auth.addUser("root", Optional.empty());
+    auth.grant("root", Role.ADMIN);
+    auth.enable();
+  }
+
+  private static Caller caller(EmbeddedEngine engine, String name) {
+    return new Caller(name, engine.client().rules().account(name).orElseThrow().generation());
   }
 
   private static Client addUser(EmbeddedEngine engine, String name) {
@@ -56,8 +106,7 @@ final class LeasePermissionsTest {
     auth.addUser(name, Optional.empty());
     auth.putRole(new Role(name, List.of(Permission.prefix(Permission.Access.READ_WRITE, name))));
     auth.grant(name, name);
-    long generation = engine.client().rules().account(name).orElseThrow().generation();
-    return engine.client().as(new Caller(name, generation));
+    return engine.client().as(caller(engine, name));
   }
 
   private static KeyValueStore storeOf(int version) {
