@@ -109,6 +109,11 @@ public final class StateInput {
     }
   }
 
+  /// Whether a history follows the records.
+  public boolean hasHistory() {
+    return hasHistory;
+  }
+
   private void readLeases(byte format) throws IOException {
     long last = hasHistory ? 0 : lease(0);
     while (isLeaseNext()) {

@@ -28,6 +28,9 @@ public final class StateOutput {
   /// @hidden
   public static final int PARTS_VERSION = 5;
 
+  /// The part of an in-memory store's snapshot that has everything before the history's changes.
+  public static final String RECORDS_PART = "records";
+
   /// Version byte of the format, and that of a state with leases.
   static final byte VERSION = 1;
 
@@ -185,6 +188,25 @@ public final class StateOutput {
   /// @param contentBytes the total length of their keys and values
   public static long minBytes(long records, long contentBytes) {
     return HEADER_BYTES + records * RECORD_BYTES + contentBytes + END_BYTES;
+  }
+
+  /// The length of a stream without a history.
+  ///
+  /// @param contentBytes the total length of the records' keys, values and deadlines
+  public static long bytes(List<LeaseTable.Stored> leases, long records, long contentBytes) {
+    long bytes = minBytes(records, contentBytes);
+    for (LeaseTable.Stored lease : leases) {
+      int cache = lease.session().length;
+      bytes += LEASE_BYTES + (cache == 0 ? 0 : Integer.BYTES + cache);
+    }
+    return bytes;
+  }
+
+  /// The length of a stream without its history.
+  ///
+  /// @param before the length of what was written up to [#finishBeforeChanges]
+  public static long bytesWithoutHistory(long before, boolean hasHistory) {
+    return before - (hasHistory ? 1 + HistoryHeader.BYTES : 0) + END_BYTES;
   }
 
   /// Writes the end marker and flushes. A stream without the marker is treated as truncated.

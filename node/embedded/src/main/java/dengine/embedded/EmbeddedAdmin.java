@@ -185,9 +185,13 @@ record EmbeddedAdmin(
 
   @Override
   public Snapshot createSnapshot() {
-    CompletableFuture<SnapshotStore.Snapshot> taken = node().snapshot();
+    long start = node.clock().nanoTime();
+    CompletableFuture<SnapshotStore.Snapshot> taking = node().snapshot();
     try {
-      return described(taken.get(deadline.toNanos(), TimeUnit.NANOSECONDS));
+      SnapshotStore.Snapshot taken = taking.get(deadline.toNanos(), TimeUnit.NANOSECONDS);
+      long left = deadline.toNanos() - (node.clock().nanoTime() - start);
+      // Not all that is left, because the response to a remote caller must arrive in time.
+      return described(BackupLength.describe(node, taken, left / 2));
     } catch (TimeoutException e) {
       throw new OutcomeUnknownException(
           "the snapshot did not finish within "

@@ -262,7 +262,7 @@ final class EngineMetricsTest {
       new EngineMetrics(engine).bindTo(registry);
       engine.waitReady(LONG);
       engine.client().put("greeting", "hello");
-      long bytes = engine.admin().createSnapshot().bytes();
+      long bytes = engine.node().snapshot().get().bytes();
       assertThat(value("dengine.disposal.waiting")).isZero();
       engine.client().put("greeting", "hello again");
 

@@ -9,6 +9,7 @@ import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageException;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A [Replica] whose state machine writes its snapshots in parts.
@@ -52,6 +54,23 @@ public final class ReplicaPartsTest {
     assertThat(restarted.restoredFrom).isEqualTo(format);
   }
 
+  @ParameterizedTest
+  @CsvSource({"stream, true", OWN_FORMAT + ", true", "stream, false"})
+  void aCreatedSnapshotHasTheLengthOfItsBackup(String format, boolean asParts) throws IOException {
+    Text machine = new Text(format);
+    machine.writesParts = asParts;
+    try (var replica = start("text", machine)) {
+      replica.submit(new byte[200_000]);
+      var admin = replica.admin().withDeadline(Duration.ofSeconds(60));
+      var backup = new ByteArrayOutputStream();
+
+      long declared = admin.createSnapshot().bytes();
+      admin.saveSnapshot(backup);
+
+      assertThat(declared).isEqualTo(backup.size());
+    }
+  }
+
   private Replica<Text, byte[], @Nullable Object> start(String name, Text machine) {
     var replica = Replica.builder(EngineConfig.of(directory), name, machine).start();
     replica.waitReady(Duration.ofSeconds(60));
@@ -80,6 +99,7 @@ public final class ReplicaPartsTest {
   /// Holds its last command.
   private static final class Text implements StateMachine {
     private final String format;
+    private volatile boolean writesParts = true;
     private volatile String text = "";
     private volatile String restoredFrom = "";
 
@@ -99,7 +119,7 @@ public final class ReplicaPartsTest {
 
     @Override
     public boolean writesParts() {
-      return true;
+      return writesParts;
     }
 
     @Override

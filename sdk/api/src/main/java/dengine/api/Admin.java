@@ -142,6 +142,10 @@ public interface Admin {
   /// sure that the snapshot has every write acknowledged so far, make a linearizable read first and
   /// compare its revision with [Snapshot#index]. [Snapshot#nodeId] says which node took it.
   ///
+  /// [Snapshot#bytes] is the length that [#saveSnapshot] writes, until the node takes another
+  /// snapshot. If the node cannot find that length within half of the remaining deadline, it logs
+  /// a warning and reports the size of the snapshot's files.
+  ///
   /// @throws OutcomeUnknownException if it takes longer than the deadline; the node continues
   /// @throws SnapshotFailedException if the node cannot take one
   Snapshot createSnapshot();

@@ -6,6 +6,9 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import org.jetbrains.annotations.ApiStatus;
 
 /// The contents of a snapshot that consists of immutable files, called parts. The next snapshot
 /// reuses the parts that it has in common with this one, so its cost depends on what has changed,
@@ -92,5 +95,16 @@ public interface SnapshotParts {
     /// @param term of that entry
     /// @param time the cluster time of that entry
     InputStream stream(SnapshotParts parts, long index, long term, long time) throws IOException;
+
+    /// The length of the state in a backup; empty (the default) if only reading [#stream] can tell.
+    ///
+    /// @hidden
+    @ApiStatus.Internal
+    @SuppressWarnings({"exports", "InvalidBlockTag"})
+    default OptionalLong backupBytes(
+        SnapshotParts parts, long index, long term, long time, BooleanSupplier cancelled)
+        throws IOException {
+      return OptionalLong.empty();
+    }
   }
 }

@@ -7,8 +7,10 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import org.jetbrains.annotations.ApiStatus;
 
 /// The snapshots of one node. A snapshot exists from the moment that its complete contents and its
 /// final name are durable (rule C5). A crash before that leaves a partial file, which the store
@@ -191,6 +193,19 @@ public interface SnapshotStore {
         offset += chunk.length;
       }
       return snapshot();
+    }
+
+    /// The length of a backup of [#parts]; empty (the default) if only [#export] can tell.
+    ///
+    /// @param stateBytes the length of the filtered state, if it is known; otherwise the converter
+    // of
+    ///     the parts is asked
+    /// @hidden
+    @ApiStatus.Internal
+    @SuppressWarnings({"exports", "InvalidBlockTag"})
+    default OptionalLong backupBytes(OptionalLong stateBytes, BooleanSupplier cancelled)
+        throws IOException {
+      return OptionalLong.empty();
     }
 
     @Override

@@ -1,15 +1,20 @@
 package dengine.kv.access;
 
+import dengine.engine.spi.SnapshotPart;
+import dengine.engine.spi.SnapshotParts;
 import dengine.kv.StateHeader;
 import dengine.kv.StateInput;
 import dengine.kv.StateOutput;
 import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.SequenceInputStream;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Copies the state in a snapshot record by record, without its history, which holds deleted and
 /// overwritten values.
@@ -45,8 +50,59 @@ public final class StateCopy {
 
   /// The current record's access rules, with another secret.
   static byte[] rulesForBackup(StateInput in, StateHeader header) {
-    AccessRules rules = RulesCodec.decode(Arrays.copyOf(in.content(), in.valueLength()));
-    return RulesCodec.encode(Token.withDerivedKey(rules, header.revision()));
+    return rulesForBackup(Arrays.copyOf(in.content(), in.valueLength()), header.revision());
+  }
+
+  private static byte[] rulesForBackup(byte[] rules, long revision) {
+    return RulesCodec.encode(Token.withDerivedKey(RulesCodec.decode(rules), revision));
+  }
+
+  /// How much longer the encoded access rules are in a backup, whose secret has another length.
+  public static int growthOfRules(byte[] rules, long revision) {
+    return rulesForBackup(rules, revision).length - rules.length;
+  }
+
+  /// Whether [#forBackup] copies a state without changing its length. Reads only its beginning.
+  public static boolean keepsLength(InputStream state) throws IOException {
+    InputStream buffered = new BufferedInputStream(state);
+    StateHeader header = peek(buffered).orElse(null);
+    if (header == null) {
+      return true;
+    }
+    StateInput in = new StateInput(buffered, header.revision(), header.time());
+    return !in.hasHistory() && growthOfRules(in, header) == 0;
+  }
+
+  /// The length that [#forBackup] writes for parts in the format [SnapshotParts#STREAM]; empty if
+  /// the beginning of the first part does not tell.
+  public static OptionalLong bytesForBackup(SnapshotParts parts) throws IOException {
+    if (parts.list().isEmpty()) {
+      return OptionalLong.empty();
+    }
+    SnapshotPart first = parts.list().getFirst();
+    try (InputStream start = parts.open(first)) {
+      // The leases end where a byte of another kind follows, which the part lacks without records.
+      var more = new ByteArrayInputStream(new byte[1]);
+      InputStream buffered = new BufferedInputStream(new SequenceInputStream(start, more));
+      StateHeader header = peek(buffered).orElse(null);
+      if (header == null && (first.bytes() >= HEADER_LIMIT || parts.prefix().isPresent())) {
+        return OptionalLong.of(parts.list().stream().mapToLong(SnapshotPart::bytes).sum());
+      }
+      if (header == null || !first.name().equals(StateOutput.RECORDS_PART)) {
+        return OptionalLong.empty();
+      }
+      StateInput in = new StateInput(buffered, header.revision(), header.time());
+      long bytes = StateOutput.bytesWithoutHistory(first.bytes(), in.hasHistory());
+      boolean hasRecords = bytes > StateOutput.bytes(List.copyOf(in.leases()), 0, 0);
+      return OptionalLong.of(hasRecords ? bytes + growthOfRules(in, header) : bytes);
+    }
+  }
+
+  /// The rules are the first record, if there are any.
+  private static int growthOfRules(StateInput in, StateHeader header) throws IOException {
+    return in.next() && in.keyLength() == 0
+        ? rulesForBackup(in, header).length - in.valueLength()
+        : 0;
   }
 
   /// Reads the header without consuming it.

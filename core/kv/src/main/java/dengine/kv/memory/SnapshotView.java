@@ -52,7 +52,7 @@ final class SnapshotView implements StateMachine.View {
     RecordSum recount = new RecordSum(0);
     StateOutput[] stream = new StateOutput[1];
     parts.write(
-        "records",
+        StateOutput.RECORDS_PART,
         out -> {
           stream[0] = writeRecords(out, recount);
           stream[0].finishBeforeChanges();

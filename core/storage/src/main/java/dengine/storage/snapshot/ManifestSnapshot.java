@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
@@ -156,6 +157,23 @@ final class ManifestSnapshot implements StoredSnapshot, SnapshotParts {
             : new Concatenation(prefix().stream().toList(), converter());
     streams.add(state);
     return state;
+  }
+
+  @Override
+  public OptionalLong backupBytes(OptionalLong stateBytes, BooleanSupplier cancelled)
+      throws IOException {
+    OptionalLong state = stateBytes;
+    // A wrapped state is copied unfiltered, so its converter's figure does not apply.
+    if (state.isEmpty() && !format().equals(STREAM) && prefix().isEmpty()) {
+      Position last = header().point().position();
+      state =
+          converter()
+              .backupBytes(this, last.index(), last.term(), header().point().time(), cancelled);
+    }
+    return state.isEmpty()
+        ? state
+        : OptionalLong.of(
+            SnapshotOutputStream.fileBytes(header().withParts(false), state.getAsLong()));
   }
 
   private Converter converter() {

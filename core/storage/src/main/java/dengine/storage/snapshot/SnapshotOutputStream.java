@@ -35,6 +35,15 @@ public final class SnapshotOutputStream extends OutputStream {
     append(ByteBuffer.wrap(header.encode()));
   }
 
+  /// The length of the file for a state of this length.
+  static long fileBytes(SnapshotHeader header, long stateBytes) {
+    long blocks = Math.ceilDiv(stateBytes, SnapshotInputStream.BLOCK_BYTES);
+    return header.encode().length
+        + blocks * OVERHEAD
+        + stateBytes
+        + SnapshotInputStream.FOOTER_BYTES;
+  }
+
   @Override
   public void write(int b) {
     beforeWrite.run();
