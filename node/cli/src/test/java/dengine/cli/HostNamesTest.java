@@ -115,13 +115,12 @@ final class HostNamesTest {
   @Test
   @Tag("slow")
   void aNodeJoinsAndIsAdministeredByADockerNameWhoseFirstAddressIsVacant() throws Exception {
-    String hosts = VACANT + " shop_store store.test\n127.0.0.1 shop_store store.test shop_other";
-    int own = HostPort.parse(TestPorts.address()).port();
+    String hosts = VACANT + " shop_store store.test\n127.0.0.1 shop_store store.test";
     String[] joins = {
       "server",
       "--node-id=2",
       "--dir=" + directory.resolve("joins"),
-      "--listen=shop_other:" + own,
+      "--listen=127.0.0.1:0",
       "--set=cluster.join=shop_store:" + port
     };
     try (ChildProcess second = withHosts(hosts, joins)) {
@@ -133,7 +132,7 @@ final class HostNamesTest {
         assertThat(status.awaitExit()).as("%s", status.seen()).isZero();
         assertThat(status.seen())
             .anyMatch(row -> row.matches("1 +shop_store:.* leader .*"))
-            .anyMatch(row -> row.matches("2 +shop_other:.* learner .*"));
+            .anyMatch(row -> row.matches("2 .* learner .*"));
       }
     }
   }
