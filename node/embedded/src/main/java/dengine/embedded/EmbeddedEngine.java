@@ -281,6 +281,12 @@ public final class EmbeddedEngine extends EmbeddedNode {
       return this;
     }
 
+    /// Adds the application's state to the node's HTTP probes, from the moment that it starts.
+    public Builder addProbe(ApplicationProbe probe) {
+      setup.addProbe(probe);
+      return this;
+    }
+
     /// Whether the cluster version is raised as soon as every member can run the new one; true by
     /// default. See [dengine.engine.NodeBuilder#autoUpgrade].
     public Builder autoUpgrade(boolean enabled) {

@@ -95,6 +95,12 @@ public abstract class EmbeddedNode implements AutoCloseable {
     return host.operations().http().map(HttpEndpoints::address);
   }
 
+  /// Adds the application's state to the HTTP probes. Until this call, they report only the node's
+  /// state; to avoid that, use the builder's method of the same name.
+  public void addProbe(ApplicationProbe probe) {
+    host.operations().application().add(probe::notReadyReason, probe::notLiveReason);
+  }
+
   /// The node's current status, for operators.
   public NodeStatus status() {
     return node.status();

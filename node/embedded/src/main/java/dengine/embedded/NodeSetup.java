@@ -60,6 +60,7 @@ final class NodeSetup {
   /// The warnings about settings that were logged during startup. The node's status repeats them.
   private final List<String> warnings = new ArrayList<>();
 
+  private final List<ApplicationProbe> probes = new ArrayList<>();
   private final boolean fromSettings;
   private String listenAddress;
 
@@ -106,6 +107,10 @@ final class NodeSetup {
     if (atOwnAddress) {
       listenAddress = config.self().address();
     }
+  }
+
+  void addProbe(ApplicationProbe probe) {
+    probes.add(Objects.requireNonNull(probe, "probe"));
   }
 
   /// Rejects or reports the settings that this node cannot honor.
@@ -208,6 +213,7 @@ final class NodeSetup {
     if (server != null) {
       server.accept(started, operations);
     }
+    probes.forEach(started::addProbe);
     operations.serveProbes();
     if (port != null) {
       // After them, so that a client whose request has waited finds the metrics and probes ready.

@@ -396,6 +396,12 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
       return this;
     }
 
+    /// Adds the application's state to the node's HTTP probes, from the moment that it starts.
+    public Builder<M, C, R> addProbe(ApplicationProbe probe) {
+      setup.addProbe(probe);
+      return this;
+    }
+
     /// See [dengine.engine.NodeBuilder#autoUpgrade]; true by default.
     public Builder<M, C, R> autoUpgrade(boolean enabled) {
       setup.autoUpgrade = enabled;

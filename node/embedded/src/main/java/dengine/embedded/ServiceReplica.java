@@ -263,6 +263,12 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
       return this;
     }
 
+    /// Adds the application's state to the node's HTTP probes, from the moment that it starts.
+    public Builder<S, E> addProbe(ApplicationProbe probe) {
+      setup.addProbe(probe);
+      return this;
+    }
+
     /// See [Replica.Builder#storage].
     public Builder<S, E> storage(StorageEngine value) {
       setup.storage = Objects.requireNonNull(value, "storage");

@@ -14,7 +14,7 @@ import java.util.Locale;
 
 /// The HTTP health probes: whether a node is alive, is ready, and is the leader or a follower. For
 /// supervisors, load balancers and Kubernetes.
-record HealthProbes(Node node, Admin admin, Lifecycle lifecycle) {
+record HealthProbes(Node node, Admin admin, Lifecycle lifecycle, ApplicationChecks application) {
 
   static final HttpReply STARTING = HttpReply.no("phase=starting");
 
@@ -42,22 +42,30 @@ record HealthProbes(Node node, Admin admin, Lifecycle lifecycle) {
     return lifecycle.state();
   }
 
-  /// Liveness: fails only when the node has stopped because of an error, so that restarting the
-  /// process helps. A node that is shutting down counts as alive: killing it would only cost the
-  /// cluster an election.
+  /// Liveness: fails only when the node has stopped because of an error or the application is
+  /// broken, so that restarting the process helps. A node that is shutting down counts as alive:
+  /// killing it would only cost the cluster an election.
   private HttpReply live() {
     NodeState now = now();
     return now.cause()
-        .map(why -> HttpReply.no("stopped: " + why))
+        .map(why -> "stopped: " + why)
+        .or(application::notLiveReason)
+        .map(HttpReply::no)
         .orElseGet(() -> HttpReply.yes(text(now)));
   }
 
-  /// Readiness: whether the node takes calls.
+  /// Readiness: whether the node and its application take calls.
   private HttpReply ready(NodeState now) {
     if (admin.isDraining()) {
       return HttpReply.no("draining " + text(now));
     }
-    return now.isServing() ? unlessBehind(now) : HttpReply.no(text(now));
+    if (!now.isServing()) {
+      return HttpReply.no(text(now));
+    }
+    return application
+        .notReadyReason()
+        .map(reason -> HttpReply.no(reason + ": " + text(now)))
+        .orElseGet(() -> unlessBehind(now));
   }
 
   private HttpReply unlessBehind(NodeState now) {

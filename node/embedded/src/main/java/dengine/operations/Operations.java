@@ -66,6 +66,7 @@ public final class Operations {
   private final ServerConfig settings;
   private final NodeTls tls;
   private final boolean isServer;
+  private final ApplicationChecks application = new ApplicationChecks();
 
   // The three stages of a shutdown. In each, what was opened last is closed first.
   private final Deque<AutoCloseable> whileServing = new ConcurrentLinkedDeque<>();
@@ -146,8 +147,14 @@ public final class Operations {
   public void serveProbes() {
     Subject running = subject();
     if (http != null) {
-      new HealthProbes(running.node(), running.admin(), running.lifecycle()).register(http);
+      new HealthProbes(running.node(), running.admin(), running.lifecycle(), application)
+          .register(http);
     }
+  }
+
+  /// The application's part in the probes.
+  public ApplicationChecks application() {
+    return application;
   }
 
   /// Sets what runs when all ports are ready, before the background work logs anything.
@@ -165,11 +172,22 @@ public final class Operations {
     beforeNode.push(background);
     backups().ifPresent(ScheduledBackups::start);
     running.port().ifPresent(port -> report(running, port, background));
+    warnOfOpenConsole(running, background);
     settings
         .administratorFile()
         .ifPresent(
             file -> background.start("dengine-reset", new AdministratorReset(node, admin, file)));
     node.beforeTermination(background::close);
+  }
+
+  private void warnOfOpenConsole(Subject running, BackgroundTasks background) {
+    if (isServer || http == null || running.port().isEmpty() || running.keys().isEmpty()) {
+      return;
+    }
+    ConsoleWarner warner = new ConsoleWarner(running.keys().get().users(), http.address());
+    if (settings.consoleKeys() && !tls.clientCertificates() && !warner.check()) {
+      background.start("dengine-console", warner);
+    }
   }
 
   private void serveGrpc(Subject running, GrpcTransport port) {
@@ -230,7 +248,8 @@ public final class Operations {
             callers,
             statuses,
             port.requestCounter()::activity,
-            tls.clientCertificates())
+            tls.clientCertificates(),
+            settings.consoleKeys())
         .register(routes);
   }
 

@@ -10,6 +10,7 @@ import dengine.api.Permission;
 import dengine.api.PermissionDeniedException;
 import dengine.api.Role;
 import dengine.client.GrpcClient;
+import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedNode;
 import dengine.embedded.EngineMetrics;
 import dengine.fixtures.TestPorts;
@@ -179,6 +180,33 @@ final class EmbeddedOperationsTest {
 
     scheme = "http";
     assertThat(statusOrZero("/metrics", "scraper")).isNotEqualTo(200);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SERVER", "ENGINE"})
+  void aSettingHidesKeysAndValuesFromEveryVisitor(NodeKind kind) throws Exception {
+    try (Running running = kind.start(withHttp().set("monitoring.console_keys", "false").build())) {
+      running.node().waitReady(LONG);
+      ((EmbeddedEngine) running.node()).client().put("app/secret", "confidential");
+      await().until(() -> get("/ui/members").statusCode() == 200);
+      assertHidesKeysFrom("");
+
+      addUsers(running.node().admin().auth());
+
+      assertHidesKeysFrom("root");
+      assertHidesKeysFrom("ada");
+    }
+  }
+
+  private void assertHidesKeysFrom(String user) throws Exception {
+    assertThat(get("/ui/members", user).body())
+        .contains("\"showsKeys\":false", "\"writes\":false")
+        .doesNotContain("app/");
+    assertThat(get("/metrics", user).body()).doesNotContain("app/", "confidential");
+    for (String route :
+        "keys tree key history leases lease locks access put delete".split(" ", 0)) {
+      assertThat(get("/ui/" + route, user).statusCode()).as(route).isEqualTo(404);
+    }
   }
 
   @ParameterizedTest

@@ -385,6 +385,10 @@ final class EverySettingTest {
   private List<Probe> operations() {
     return List.of(
         eventually("monitoring.http_address", "127.0.0.1:0", n -> metrics(n).contains("leading")),
+        eventually(
+            "monitoring.console_keys",
+            "false",
+            n -> page(n, "/ui/members").contains("\"showsKeys\":false")),
         new Live("cluster.serve_clients", "true", this::putRemotely),
         eventually(
             "monitoring.slow_request_threshold",
@@ -511,7 +515,11 @@ final class EverySettingTest {
   }
 
   private static String metrics(EmbeddedNode node) {
-    URI page = URI.create("http://" + node.httpAddress().orElseThrow() + "/metrics");
+    return page(node, "/metrics");
+  }
+
+  private static String page(EmbeddedNode node, String path) {
+    URI page = URI.create("http://" + node.httpAddress().orElseThrow() + path);
     try (var text = page.toURL().openStream()) {
       return new String(text.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {

@@ -53,6 +53,7 @@ public final class ClusterPage {
 
   private final Node node;
   private final Optional<StoreAccess> keys;
+  private final boolean showsKeys;
   private final Supplier<ServiceActivity> activity;
   private final PageAccess visitors;
   private final MemberTable members;
@@ -61,6 +62,7 @@ public final class ClusterPage {
   /// @param statuses asks the other members; the caller closes it
   /// @param activity the requests that this node has served
   /// @param certificatesDecide whether clients need a certificate, which browsers are not asked for
+  /// @param showsKeys false to show only the cluster, as for a replica
   public ClusterPage(
       Node node,
       Admin admin,
@@ -68,11 +70,13 @@ public final class ClusterPage {
       HttpCallers callers,
       MemberStatuses statuses,
       Supplier<ServiceActivity> activity,
-      boolean certificatesDecide) {
+      boolean certificatesDecide,
+      boolean showsKeys) {
     this.node = node;
     this.keys = keys;
+    this.showsKeys = showsKeys && keys.isPresent();
     this.activity = activity;
-    this.visitors = new PageAccess(keys, callers, certificatesDecide);
+    this.visitors = new PageAccess(keys, callers, certificatesDecide || !showsKeys);
     this.members = new MemberTable(node, admin, statuses);
   }
 
@@ -84,7 +88,9 @@ public final class ClusterPage {
     serve(http, "icon.svg", "image/svg+xml");
     MODULES.forEach(name -> serve(http, name + ".js", "text/javascript; charset=utf-8"));
     http.serve("/ui/members", query -> json(query, this::status));
-    keys.ifPresent(access -> registerKeys(http, access.store()));
+    if (showsKeys) {
+      registerKeys(http, keys.orElseThrow().store());
+    }
   }
 
   private void registerKeys(HttpEndpoints http, KeyValueStore store) {
@@ -105,6 +111,7 @@ public final class ClusterPage {
     JsonObject json = members.json(visitor);
     AccessList.addPermissions(json, visitor);
     json.addProperty("hasStore", keys.isPresent());
+    json.addProperty("showsKeys", showsKeys);
     json.addProperty("maxValueBytes", HttpPost.MAX_BODY_BYTES);
     if (visitor.rules().mayMonitor(visitor.caller())) {
       ServiceActivity served = activity.get();

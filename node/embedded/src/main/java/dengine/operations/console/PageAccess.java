@@ -17,8 +17,9 @@ import java.util.regex.Pattern;
 /// as in the metrics, but only local browsers can see keys. If client certificates are required, no
 /// browser sees keys, because a password must not substitute for a certificate.
 ///
-/// @param certificatesDecide whether clients need a certificate, which browsers are not asked for
-record PageAccess(Optional<StoreAccess> keys, HttpCallers callers, boolean certificatesDecide) {
+/// @param hidesKeys whether no visitor sees keys: the settings turn those pages off, or clients
+///     need a certificate, which browsers are not asked for
+record PageAccess(Optional<StoreAccess> keys, HttpCallers callers, boolean hidesKeys) {
 
   /// How a browser on this machine calls a server here. Any other name may be one that a foreign
   /// page has led to this address, to read what only this machine may see.
@@ -35,7 +36,7 @@ record PageAccess(Optional<StoreAccess> keys, HttpCallers callers, boolean certi
     if (!rules.isEnabled()) {
       boolean seesKeys =
           keys.isPresent()
-              && !certificatesDecide
+              && !hidesKeys
               && query.client().isLoopbackAddress()
               && THIS_MACHINE.matcher(query.host()).matches();
       return page.apply(
@@ -52,8 +53,7 @@ record PageAccess(Optional<StoreAccess> keys, HttpCallers callers, boolean certi
     if (!rules.knows(caller)) {
       return HttpReply.text(401, "authenticate as a user of the cluster\n");
     }
-    return page.apply(
-        new Visitor(caller, rules, origin, pipeline(caller, origin), !certificatesDecide));
+    return page.apply(new Visitor(caller, rules, origin, pipeline(caller, origin), !hidesKeys));
   }
 
   /// Not counted, so that looking at a node does not change its request rate.

@@ -7,11 +7,14 @@ import dengine.kv.VersionHistory;
 import dengine.kv.watch.WatchLimits;
 import dengine.raft.RaftOptions;
 import dengine.tls.NodeTls;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// The validated settings of a node, whether it is a server or embedded in an application.
@@ -177,6 +180,11 @@ public record ServerConfig(
     return value(Settings.ROCKSDB_LINK_SNAPSHOTS).orElseThrow();
   }
 
+  /// The setting `monitoring.console_keys`.
+  public boolean consoleKeys() {
+    return value(Settings.CONSOLE_KEYS).orElseThrow();
+  }
+
   /// The setting `monitoring.slow_request_threshold`.
   public Duration slowRequestThreshold() {
     return value(Settings.SLOW_REQUEST).orElseThrow();
@@ -222,6 +230,15 @@ public record ServerConfig(
   /// code; later ones override earlier ones.
   public static ServerConfigBuilder builder() {
     return new ServerConfigBuilder();
+  }
+
+  /// Whether this is a TOML file with at least one setting. Internal: for the Spring Boot starter.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
+  public static boolean isConfigFile(Path file) {
+    return Files.isRegularFile(file) && !ConfigFile.read(file, new ArrayList<>()).isEmpty();
   }
 
   /// The environment variable for a key: `DENGINE__CLUSTER__NODE_ID` for `cluster.node_id`.

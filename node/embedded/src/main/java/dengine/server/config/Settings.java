@@ -449,6 +449,11 @@ final class Settings {
           address(0),
           "the HTTP address for health checks, metrics and the web console; if unset,"
               + " that port is not opened");
+  static final Setting<Boolean> CONSOLE_KEYS =
+      flag(
+          "monitoring.console_keys",
+          true,
+          "whether the web console has its pages for keys, values, leases, locks and users");
   static final Setting<Duration> SLOW_REQUEST =
       setting(
           "monitoring.slow_request_threshold",

@@ -25,7 +25,7 @@ const main = document.querySelector('main');
 
 async function show() {
   const {view, parameters} = currentRoute();
-  const [render, section] = (cluster.hasStore && VIEWS.get(view)) || VIEWS.get('overview');
+  const [render, section] = (cluster.showsKeys && VIEWS.get(view)) || VIEWS.get('overview');
   for (const tab of document.querySelectorAll('header a')) {
     tab.ariaCurrent = tab.hash === href(section) ? 'page' : null;
   }
@@ -57,7 +57,7 @@ addEventListener('keydown', event => {
 });
 
 await new Promise(followCluster);
-if (!cluster.hasStore) { // A replica of an application's state machine has no keys or users.
+if (!cluster.showsKeys) { // The node is a replica without keys, or its settings hide them.
   document.querySelectorAll('header a:not([href="#/overview"])').forEach(tab => tab.remove());
 }
 addEventListener('hashchange', () => {
