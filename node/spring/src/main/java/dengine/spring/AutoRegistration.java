@@ -5,8 +5,6 @@ import static dengine.spring.DEngineProperties.invalid;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
-import org.springframework.boot.availability.LivenessState;
-import org.springframework.boot.availability.ReadinessState;
 import org.springframework.cloud.client.serviceregistry.AutoServiceRegistration;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
@@ -25,22 +23,20 @@ final class AutoRegistration
   private final LocalRegistration registration;
   private final ApplicationHealth health;
   private final Duration healthInterval;
+  private final ReportedAvailability availability;
 
-  // Guarded by `this`, so that concurrent events and checks leave the latest condition.
-  private boolean ready;
-  private boolean broken;
-
-  /// Null unless this is running.
+  // Null unless this is running. Guarded by `this`, so that concurrent events and checks leave the
+  // latest condition.
   private @Nullable HealthMonitor monitor;
+  private @Nullable BackgroundTasks timer;
 
   /// @param healthInterval zero to ignore the health
-  /// @param ready the readiness until the first event
   AutoRegistration(
       CloudServiceRegistry registry,
       LocalRegistration registration,
       ApplicationHealth health,
       Duration healthInterval,
-      boolean ready) {
+      ReportedAvailability availability) {
     if (healthInterval.isNegative()) {
       throw invalid(
           "dengine.discovery.health-interval",
@@ -51,7 +47,7 @@ final class AutoRegistration
     this.registration = registration;
     this.health = health;
     this.healthInterval = healthInterval;
-    this.ready = ready;
+    this.availability = availability;
   }
 
   @Override
@@ -74,17 +70,16 @@ final class AutoRegistration
     }
     synchronized (this) {
       monitor = new HealthMonitor(health, healthInterval, this::update);
+      availability.startWaiting();
+      timer = new BackgroundTasks("dengine-readiness");
+      timer.schedule("registration-failed", availability.timeout(), this::update);
       update();
     }
   }
 
   @Override
   public synchronized void onApplicationEvent(AvailabilityChangeEvent<?> event) {
-    if (event.getState() instanceof ReadinessState readiness) {
-      ready = readiness == ReadinessState.ACCEPTING_TRAFFIC;
-    } else if (event.getState() instanceof LivenessState liveness) {
-      broken = liveness == LivenessState.BROKEN;
-    }
+    availability.record(event);
     update();
   }
 
@@ -92,9 +87,9 @@ final class AutoRegistration
     if (monitor == null) {
       return;
     }
-    if (broken) {
+    if (availability.isBroken()) {
       registration.condition(InstanceStatus.DOWN);
-    } else if (!ready) {
+    } else if (!availability.isReady()) {
       registration.condition(InstanceStatus.OUT_OF_SERVICE);
     } else if (healthInterval.isZero()) {
       registration.condition(InstanceStatus.UP);
@@ -108,12 +103,16 @@ final class AutoRegistration
   @Override
   public void stop() {
     HealthMonitor running;
+    BackgroundTasks waiting;
     synchronized (this) {
       running = monitor;
+      waiting = timer;
       monitor = null;
+      timer = null;
     }
-    if (running != null) {
+    if (running != null && waiting != null) {
       registry.deregister(registration);
+      waiting.close(() -> {});
       running.close();
     }
   }

@@ -49,7 +49,7 @@ final class ConfigImport extends ConfigDataResource {
           "server-name",
           "deadline",
           "tls",
-          "config",
+          "config.watch",
           "embedded.temporary");
 
   final String prefix;

@@ -1,15 +1,18 @@
 package dengine.spring;
 
 import java.io.IOException;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 
 /// The base auto-configuration, which applies to every application that uses the starter.
@@ -20,6 +23,12 @@ final class DEngineAutoConfiguration {
   @Bean
   static LeaderOnlyPostProcessor dengineLeaderOnlyPostProcessor() {
     return new LeaderOnlyPostProcessor();
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static ConfigurationPropertiesBindHandlerAdvisor dengineConfigVariableExemption() {
+    return Variables.ConfigExemption::new;
   }
 
   /// Lazy, because only an application with an embedded node has one.

@@ -27,6 +27,8 @@ import org.springframework.util.unit.DataSize;
 /// @param serverName Host name that the servers' TLS certificates must match. Defaults to the host
 ///     of each endpoint.
 /// @param deadline Timeout for each call, including retries. Defaults to 5 seconds.
+/// @param readinessTimeout How long service discovery and the probes of an embedded node wait for
+///     the application's runners. After that, it counts as ready unless it has refused traffic.
 /// @param tls TLS certificate and key files. If none is set, connections use plaintext.
 /// @param embedded Settings for a node embedded in the application.
 /// @param leaderOnly Leader election for LeaderOnly methods when there is no embedded node.
@@ -42,6 +44,7 @@ record DEngineProperties(
     @Nullable String passwordFile,
     @Nullable String serverName,
     @Nullable Duration deadline,
+    @DefaultValue("10s") Duration readinessTimeout,
     @DefaultValue Tls tls,
     @DefaultValue Embedded embedded,
     @DefaultValue LeaderOnly leaderOnly,
@@ -49,6 +52,8 @@ record DEngineProperties(
     @DefaultValue Integration integration,
     @DefaultValue Config config,
     @DefaultValue Discovery discovery) {
+
+  private static final long MAX_READINESS_DAYS = 36_500;
 
   DEngineProperties {
     endpoints = nonBlank(endpoints);
@@ -245,6 +250,18 @@ record DEngineProperties(
       instanceId = nonBlank(instanceId);
       host = nonBlank(host);
     }
+  }
+
+  /// Validated here, because an error in the constructor would not name the property.
+  @Override
+  public Duration readinessTimeout() {
+    if (readinessTimeout.isNegative() || readinessTimeout.toDays() > MAX_READINESS_DAYS) {
+      throw invalid(
+          "dengine.readiness-timeout",
+          readinessTimeout,
+          "permitted: 0 to " + MAX_READINESS_DAYS + "d");
+    }
+    return readinessTimeout;
   }
 
   /// Rejects endpoints combined with an embedded node: each component would have to pick a client.

@@ -94,14 +94,12 @@ final class DiscoveryAutoConfiguration {
       ObjectProvider<ApplicationHealth> actuator,
       DEngineProperties properties,
       ApplicationContext context) {
-    // Only a SpringApplication announces that it is ready, and only it defines this bean.
-    boolean announcesReadiness = context.containsLocalBean("springApplicationArguments");
     return new AutoRegistration(
         registry,
         registration,
         actuator.getIfAvailable(() -> List::of),
         properties.discovery().healthInterval(),
-        !announcesReadiness);
+        new ReportedAvailability(context, properties.readinessTimeout()));
   }
 
   /// Spring Boot 3.5.

@@ -8,17 +8,24 @@ import dengine.embedded.EmbeddedNode;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
+import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 
 /// Auto-configures an embedded engine if its classes, which require Java 21, are present.
-@AutoConfiguration(after = GrpcClientAutoConfiguration.class)
+@AutoConfiguration(
+    after = GrpcClientAutoConfiguration.class,
+    before = ApplicationAvailabilityAutoConfiguration.class)
 @ConditionalOnClass(name = "dengine.embedded.EmbeddedEngine")
 final class EmbeddedEngineAutoConfiguration {
 
@@ -29,15 +36,27 @@ final class EmbeddedEngineAutoConfiguration {
   }
 
   @Bean
-  @Conditional(PropertyHasText.Directory.class)
+  SpringProbe dengineProbe(ApplicationContext context, DEngineProperties properties) {
+    return new SpringProbe(context, properties.readinessTimeout());
+  }
+
+  @Bean
+  static NodeSupervisor dengineNodeSupervisor(ApplicationContext context) {
+    return new NodeSupervisor(context);
+  }
+
+  @Bean
+  @Conditional(NodeVariables.EngineIsConfigured.class)
   @ConditionalOnMissingBean(EmbeddedNode.class)
   EmbeddedEngine dengineEngine(
       DEngineProperties properties,
       Environment environment,
       DataDirectory directory,
+      SpringProbe probe,
       ObjectProvider<EngineConfigCustomizer> customizers) {
     properties.requireNoEndpoints(PropertyHasText.Directory.propertyIn(environment));
-    return new EngineProperties(properties, environment, directory, customizers).startEngine();
+    return new EngineProperties(properties, environment, directory, probe, customizers)
+        .startEngine();
   }
 
   /// A client of its own, so that a component that closes it does not stop the engine. It works on
@@ -60,5 +79,13 @@ final class EmbeddedEngineAutoConfiguration {
   @ConditionalOnSingleCandidate(EmbeddedNode.class)
   LocalLeadership dengineLocalLeadership(EmbeddedNode node) {
     return node::isLeader;
+  }
+
+  /// Replaces Spring Boot's bean of this name.
+  @Bean
+  @ConditionalOnBean(value = EmbeddedNode.class, search = SearchStrategy.CURRENT)
+  @ConditionalOnMissingBean(value = ApplicationAvailability.class, search = SearchStrategy.CURRENT)
+  NodeAvailability applicationAvailability(NodeSupervisor nodes) {
+    return new NodeAvailability(nodes);
   }
 }

@@ -33,16 +33,19 @@ final class EngineProperties {
   private final DEngineProperties all;
   private final Environment environment;
   private final DataDirectory directory;
+  private final SpringProbe probe;
   private final List<EngineConfigCustomizer> customizers;
 
   EngineProperties(
       DEngineProperties all,
       Environment environment,
       DataDirectory directory,
+      SpringProbe probe,
       ObjectProvider<EngineConfigCustomizer> customizers) {
     this.all = all;
     this.environment = environment;
     this.directory = directory;
+    this.probe = probe;
     this.customizers = customizers.orderedStream().toList();
   }
 
@@ -52,6 +55,7 @@ final class EngineProperties {
         EmbeddedEngine.builder(settings.config())
             .customize(settings::adjust)
             .customize(this::customize)
+            .addProbe(probe)
             .memory(memory());
     return start(settings, builder::start);
   }
@@ -62,6 +66,7 @@ final class EngineProperties {
         Replica.builder(settings.config(), () -> machine)
             .customize(settings::adjust)
             .customize(this::customize)
+            .addProbe(probe)
             .memory(memory());
     return start(settings, builder::start);
   }
@@ -72,6 +77,7 @@ final class EngineProperties {
         ServiceReplica.builder(settings.config(), service)
             .customize(settings::adjust)
             .customize(this::customize)
+            .addProbe(probe)
             .memory(memory());
     return start(settings, builder::start);
   }

@@ -9,6 +9,9 @@ import dengine.client.Tracing;
 import dengine.tls.TlsFileException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -16,6 +19,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.core.env.Environment;
 
 /// Auto-configures a client for a remote cluster.
 @AutoConfiguration(after = DEngineAutoConfiguration.class)
@@ -24,11 +28,15 @@ final class GrpcClientAutoConfiguration {
   @Bean
   @Conditional(PropertyHasText.Endpoints.class)
   @ConditionalOnMissingBean(Client.class)
-  GrpcClient dengineClient(DEngineProperties properties, ObjectProvider<Tracing> tracing) {
-    return connect(properties, builder -> tracing.ifUnique(builder::tracing));
+  GrpcClient dengineClient(
+      DEngineProperties properties, Environment environment, ObjectProvider<Tracing> tracing) {
+    return connect(properties, environment, builder -> tracing.ifUnique(builder::tracing));
   }
 
-  static GrpcClient connect(DEngineProperties properties, Consumer<GrpcClient.Builder> customizer) {
+  static GrpcClient connect(
+      DEngineProperties properties,
+      Environment environment,
+      Consumer<GrpcClient.Builder> customizer) {
     GrpcClient.Builder builder = builder(String.join(",", properties.endpoints()));
     if (properties.deadline() != null) {
       try {
@@ -37,16 +45,19 @@ final class GrpcClientAutoConfiguration {
         throw invalid("dengine.deadline", properties.deadline(), rejected);
       }
     }
-    if (properties.serverName() != null) {
-      builder.serverName(properties.serverName());
-    }
+    Variables variables = clientVariables(properties, environment);
+    Optional.ofNullable(properties.serverName())
+        .or(() -> variables.get("DENGINE_TLS_SERVER_NAME"))
+        .ifPresent(builder::serverName);
     customizer.accept(builder);
     configureCredentials(builder, properties);
-    properties.tls().files().ifPresent(builder::tls);
+    DEngineProperties.Tls tls =
+        properties.tls().files().isPresent() ? properties.tls() : tls(variables);
+    tls.files().ifPresent(builder::tls);
     try {
       return builder.connect();
     } catch (TlsFileException rejected) {
-      throw properties.tls().unusable(rejected);
+      throw tls.unusable(rejected);
     }
   }
 
@@ -55,6 +66,26 @@ final class GrpcClientAutoConfiguration {
   @ConditionalOnMissingBean
   Lifecycle dengineLifecycle(GrpcClient client) {
     return client.lifecycle();
+  }
+
+  /// The command line's TLS variables describe the cluster in `DENGINE_ENDPOINTS`. They must not
+  /// change the connection to another cluster, or an identity that the properties have chosen.
+  private static Variables clientVariables(DEngineProperties properties, Environment environment) {
+    Variables variables = Variables.of(environment);
+    String endpoints = variables.get("DENGINE_ENDPOINTS").orElse("").replace(" ", "");
+    boolean apply =
+        List.of(endpoints.split(",", 0)).equals(properties.endpoints())
+            && properties.tls().files().isEmpty();
+    return apply ? variables : new Variables(Map.of());
+  }
+
+  private static DEngineProperties.Tls tls(Variables variables) {
+    Map<String, String> all = variables.all();
+    return new DEngineProperties.Tls(
+        all.get("DENGINE_TLS_CA"),
+        all.get("DENGINE_CERT"),
+        all.get("DENGINE_KEY"),
+        all.get("DENGINE_KEY_PASSWORD_FILE"));
   }
 
   private static GrpcClient.Builder builder(String endpoints) {

@@ -43,7 +43,8 @@ final class InitialConfigLoad
       imports.forEach(location -> skip(location, properties.embedded().temporary(), log));
       return;
     }
-    try (GrpcClient client = GrpcClientAutoConfiguration.connect(properties, builder -> {})) {
+    try (GrpcClient client =
+        GrpcClientAutoConfiguration.connect(properties, environment, builder -> {})) {
       for (ConfigImport location : imports) {
         try {
           boolean waitsLonger = !location.optional && properties.deadline() == null;

@@ -10,6 +10,7 @@ import dengine.server.config.ConfigException;
 import dengine.server.config.Origin;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
+import dengine.spring.NodeVariables.NamedFile;
 import dengine.tls.NodeTls;
 import dengine.tls.TlsFiles;
 import java.nio.file.Files;
@@ -26,13 +27,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.env.Environment;
 
-/// Merges the short properties, the long forms and the configuration file into a node's settings.
+/// Merges the short properties, the long forms, the environment variables and the configuration
+/// file into a node's settings.
 ///
 /// The starter differs from a server in four defaults: the node listens on its own address, it
 /// opens no port if it has no address, it keeps no history, and it requires TLS if it has
 /// certificates. Whether the file overrides them is known only once it has been read, so the
 /// settings are built twice.
 final class NodeSettings {
+
+  private static final System.Logger LOG = System.getLogger(NodeSettings.class.getName());
 
   static final String DIRECTORY = "cluster.db_root_dir";
   static final String LISTEN_ADDRESS = "cluster.listen_address";
@@ -67,7 +71,8 @@ final class NodeSettings {
   private record Given(String property, String written, String value) {}
 
   private final DEngineProperties.Embedded embedded;
-  private final String hostName;
+  private final @Nullable NamedFile file;
+  private final Map<String, String> variables;
   private final boolean forReplica;
 
   /// By the setting's key.
@@ -85,7 +90,13 @@ final class NodeSettings {
       @Nullable Path directory,
       boolean forReplica) {
     this.embedded = all.embedded();
-    this.hostName = environment.getProperty("HOSTNAME", "");
+    NodeVariables outside =
+        new NodeVariables(
+            embedded.temporary() ? new Variables(Map.of()) : Variables.of(environment));
+    String named = embedded.configFile();
+    this.file = named == null ? outside.file().orElse(null) : new NamedFile(CONFIG_FILE, named);
+    this.variables = outside.settings(named == null);
+    variables.put("HOSTNAME", environment.getProperty("HOSTNAME", ""));
     this.forReplica = forReplica;
     SettingProperties.read(environment)
         .forEach(
@@ -94,7 +105,7 @@ final class NodeSettings {
                 given.put(key, new Given(property(key), value, value));
               }
             });
-    addDirectory(directory);
+    addDirectory(directory, outside);
     addSimpleProperties();
     addDeadline(all.deadline());
     addMembers();
@@ -129,8 +140,11 @@ final class NodeSettings {
       if (source != null) {
         return invalid(source.property(), source.written(), failure);
       }
-      if (embedded.configFile() != null && !isDefault(config, key)) {
-        return invalid(CONFIG_FILE, embedded.configFile(), failure);
+      if (!isDefault(config, key)) {
+        Given other = sourceOf(config, key);
+        return other.written().isEmpty()
+            ? failure
+            : invalid(other.property(), other.written(), failure);
       }
     }
     return failure;
@@ -160,17 +174,29 @@ final class NodeSettings {
     if (problem.startsWith(unset)) {
       return invalid(property(problem.substring(unset.length()).split(" ", 2)[0]), "", failure);
     }
-    String file = embedded.configFile();
-    return file == null ? failure : invalid(CONFIG_FILE, file, failure);
+    // The message names the variable, or the file and its line.
+    String named = embedded.configFile();
+    return named == null || problem.startsWith(new Origin.InEnvironment("").toString())
+        ? failure
+        : invalid(CONFIG_FILE, named, failure);
   }
 
-  private void addDirectory(@Nullable Path directory) {
+  private void addDirectory(@Nullable Path directory, NodeVariables outside) {
+    if (embedded.configFile() != null && outside.directory().isPresent()) {
+      // Earlier releases ignored the variable, so such a node has its data where the file says.
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=variable-ignored variable={0} detail=\"with {1}, set {2}directory instead\"",
+          outside.directory().get(),
+          CONFIG_FILE,
+          PREFIX);
+    }
     if (directory != null) {
       String path = directory.toString();
       // A setting is stripped, but a property with a trailing blank names another directory.
       String exact = path.equals(path.strip()) ? path : directory.toAbsolutePath() + "/";
       add(DIRECTORY, new Given(PREFIX + "directory", path, exact));
-    } else if (!given.containsKey(DIRECTORY) && embedded.configFile() == null) {
+    } else if (!given.containsKey(DIRECTORY) && file == null && outside.directory().isEmpty()) {
       // Only a replica gets here: without any of these properties, there is no engine.
       throw invalid(
           PREFIX + "directory",
@@ -283,7 +309,8 @@ final class NodeSettings {
     }
   }
 
-  /// The id in a property, or else in the file. The complete settings are validated later.
+  /// The id in a property, or else in a variable or the file. The complete settings are validated
+  // later.
   private Optional<Integer> configuredId() {
     Given id = given.get(NODE_ID);
     try {
@@ -308,8 +335,8 @@ final class NodeSettings {
         byName.values().stream().flatMap(Optional::stream).allMatch(Files::isReadable);
     if (readable || given.keySet().stream().anyMatch(key -> key.startsWith(TLS))) {
       byName.forEach(
-          (name, file) ->
-              add(TLS + name, "dengine.tls." + name.replace('_', '-'), file.orElse(null)));
+          (name, path) ->
+              add(TLS + name, "dengine.tls." + name.replace('_', '-'), path.orElse(null)));
       return;
     }
     // The settings reject a missing file, but a node without a port never reads it, as in a test
@@ -319,14 +346,14 @@ final class NodeSettings {
   }
 
   private void requireTls(ServerConfig first) {
-    Optional<Given> file =
+    Optional<Given> source =
         Stream.of("certificate", "authority")
             .filter(name -> !isDefault(first, TLS + name))
-            .map(name -> given.getOrDefault(TLS + name, fromFile()))
+            .map(name -> sourceOf(first, TLS + name))
             .findFirst();
-    if (file.isPresent() && isDefault(first, TLS + "mode")) {
+    if (source.isPresent() && isDefault(first, TLS + "mode")) {
       requireComplete(first.tls().files());
-      add(TLS + "mode", new Given(file.get().property(), file.get().written(), "require"));
+      add(TLS + "mode", new Given(source.get().property(), source.get().written(), "require"));
     }
   }
 
@@ -358,11 +385,11 @@ final class NodeSettings {
     }
     int self = first.nodeId();
     if (!isDefault(first, MEMBERS)) {
-      Given source = given.getOrDefault(MEMBERS, fromFile());
+      Given source = sourceOf(first, MEMBERS);
       var own = first.members().stream().filter(m -> m.id() == self).findFirst().orElseThrow();
       add(LISTEN_ADDRESS, new Given(source.property(), source.written(), own.address().toString()));
     } else if (first.join() != null) {
-      Given join = given.getOrDefault(JOIN, fromFile());
+      Given join = sourceOf(first, JOIN);
       throw invalid(join.property(), join.written(), "dengine.embedded.address is missing");
     } else {
       bypassSettings(MemberAddress.voter(self, ""));
@@ -376,8 +403,18 @@ final class NodeSettings {
     adjustments.add(typed -> typed.toBuilder().node(self.id(), List.of(self)).build());
   }
 
-  private Given fromFile() {
-    return new Given(CONFIG_FILE, String.valueOf(embedded.configFile()), "");
+  /// The property, variable or file that has set a key.
+  private Given sourceOf(ServerConfig settings, String key) {
+    Given property = given.get(key);
+    if (property != null) {
+      return property;
+    }
+    if (originOf(settings, key) instanceof Origin.InEnvironment set) {
+      return new Given(set.variable(), variables.getOrDefault(set.variable(), ""), "");
+    }
+    return file == null
+        ? new Given(property(key), "", "")
+        : new Given(file.namedBy(), file.path(), "");
   }
 
   private void add(String key, String property, @Nullable Object value) {
@@ -400,9 +437,9 @@ final class NodeSettings {
   }
 
   private ServerConfigBuilder fileBuilder() {
-    ServerConfigBuilder builder = ServerConfig.builder().environment(Map.of("HOSTNAME", hostName));
-    if (embedded.configFile() != null) {
-      builder.file(Path.of(embedded.configFile()));
+    ServerConfigBuilder builder = ServerConfig.builder().environment(variables);
+    if (file != null) {
+      builder.file(Path.of(file.path()));
     }
     return forReplica ? builder.forReplica() : builder;
   }
@@ -422,7 +459,14 @@ final class NodeSettings {
   }
 
   private static boolean isDefault(ServerConfig config, String key) {
+    return originOf(config, key) instanceof Origin.BuiltIn;
+  }
+
+  private static Origin originOf(ServerConfig config, String key) {
     return config.effective().stream()
-        .anyMatch(one -> one.key().equals(key) && one.origin() instanceof Origin.BuiltIn);
+        .filter(one -> one.key().equals(key))
+        .findFirst()
+        .orElseThrow()
+        .origin();
   }
 }

@@ -41,13 +41,14 @@ final class ReplicaAutoConfiguration {
       StateMachineBean machine,
       DEngineProperties properties,
       DataDirectory directory,
+      SpringProbe probe,
       ObjectProvider<EngineConfigCustomizer> customizers,
       ListableBeanFactory beans,
       Environment environment) {
     if (beans.getBeanNamesForType(Client.class, true, false).length == 0) {
       rejectLockProperties(Binder.get(environment));
     }
-    return new EngineProperties(properties, environment, directory, customizers)
+    return new EngineProperties(properties, environment, directory, probe, customizers)
         .startReplica(machine.instance());
   }
 
@@ -66,6 +67,7 @@ final class ReplicaAutoConfiguration {
       ListableBeanFactory beans,
       DEngineProperties properties,
       DataDirectory directory,
+      SpringProbe probe,
       ObjectProvider<EngineConfigCustomizer> customizers,
       Environment environment) {
     if (beans.getBeanNamesForType(SimpleStateMachine.class, true, false).length > 0) {
@@ -76,7 +78,7 @@ final class ReplicaAutoConfiguration {
     if (beans.getBeanNamesForType(Client.class, true, false).length == 0) {
       rejectLockProperties(Binder.get(environment));
     }
-    return new EngineProperties(properties, environment, directory, customizers)
+    return new EngineProperties(properties, environment, directory, probe, customizers)
         .startService(service);
   }
 

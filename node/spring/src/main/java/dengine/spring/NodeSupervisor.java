@@ -1,0 +1,104 @@
+package dengine.spring;
+
+import dengine.embedded.EmbeddedNode;
+import dengine.embedded.EngineConfig;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.springframework.beans.factory.config.DestructionAwareBeanPostProcessor;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.PriorityOrdered;
+
+/// Ties the application to each of its nodes, including those that it defines itself: a node
+/// reports the application's state, keeps the JVM alive, and breaks the application if it stops.
+///
+/// It is a post-processor, because a node serves from the moment that it is created, and the next
+/// bean may hang. Thread-safe.
+final class NodeSupervisor implements DestructionAwareBeanPostProcessor, PriorityOrdered {
+
+  private final ApplicationContext context;
+
+  /// Each future completes when Spring is about to close the node.
+  private final Map<EmbeddedNode, CompletableFuture<Void>> nodes = new ConcurrentHashMap<>();
+
+  NodeSupervisor(ApplicationContext context) {
+    this.context = context;
+  }
+
+  /// Before the application's own post-processors are created, which may depend on a node.
+  @Override
+  public int getOrder() {
+    return LOWEST_PRECEDENCE;
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if (bean instanceof EmbeddedNode node
+        && context.containsLocalBean(name)
+        && context.isSingleton(name)) {
+      CompletableFuture<Void> released = new CompletableFuture<>();
+      if (nodes.putIfAbsent(node, released) == null) {
+        // The starter's own node already has it. The others could not get it before they started.
+        node.addProbe(context.getBean(SpringProbe.class));
+        Thread thread = new Thread(() -> supervise(node, released), "dengine-keep-alive");
+        thread.setDaemon(!keepsJvmAlive(node));
+        thread.start();
+      }
+    }
+    return bean;
+  }
+
+  @Override
+  public boolean requiresDestruction(Object bean) {
+    return bean instanceof EmbeddedNode;
+  }
+
+  @Override
+  public void postProcessBeforeDestruction(Object bean, String name) {
+    CompletableFuture<Void> released =
+        bean instanceof EmbeddedNode node ? nodes.remove(node) : null;
+    if (released != null) {
+      released.complete(null);
+    }
+  }
+
+  /// Whether all nodes take calls, by the same conditions as their `/readyz`.
+  boolean areReady() {
+    return nodes.keySet().stream()
+        .allMatch(
+            node ->
+                node.lifecycle().state().isServing()
+                    && node.lifecycle().notReadyReason().isEmpty()
+                    && !node.admin().isDraining());
+  }
+
+  /// Whether no node has stopped, unless Spring closed it.
+  boolean areLive() {
+    return nodes.keySet().stream().noneMatch(node -> node.terminated().isDone());
+  }
+
+  /// Only a node that other processes can depend on does, so that a command-line application with a
+  /// private node still ends with its runner.
+  private boolean keepsJvmAlive(EmbeddedNode node) {
+    EngineConfig config = node.config();
+    boolean reachable =
+        !config.self().address().isEmpty()
+            || config.members().size() > 1
+            || node.httpAddress().isPresent();
+    return reachable
+        && Binder.get(context.getEnvironment())
+            .bind("spring.main.keep-alive", Boolean.class)
+            .orElse(true);
+  }
+
+  private void supervise(EmbeddedNode node, CompletableFuture<Void> released) {
+    // The node has already logged its failure.
+    CompletableFuture.anyOf(released, node.terminated()).exceptionally(failure -> null).join();
+    if (!released.isDone()) {
+      AvailabilityChangeEvent.publish(context, node, LivenessState.BROKEN);
+    }
+  }
+}
