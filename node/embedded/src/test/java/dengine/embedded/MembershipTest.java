@@ -305,7 +305,7 @@ final class MembershipTest {
     Snapshot saved = first.admin().saveSnapshot(out);
 
     assertThat(taken.index()).isGreaterThanOrEqualTo(revision);
-    assertThat(saved).usingRecursiveComparison().ignoringFields("bytes").isEqualTo(taken);
+    assertThat(saved).isEqualTo(taken);
     assertThat(out.size()).isEqualTo((int) saved.bytes());
     Path file = Files.write(directory.resolve("backup"), out.toByteArray());
     try (SnapshotFile backup = SnapshotFile.open(Disk.system(), file)) {
