@@ -10,10 +10,12 @@ import dengine.api.RangeResult;
 import dengine.kv.KeyValueStore;
 import dengine.kv.access.RestoreMark;
 import dengine.kv.history.History;
-import org.jspecify.annotations.Nullable;
+import dengine.kv.watch.Skip;
+import java.util.Optional;
 
 /// Lets the watch of a single key skip revisions that the history no longer has, if the key's
-/// record proves that it did not change in them.
+/// record proves that it did not change in them, or only in the first. A client that writes a key
+/// and then watches it resumes at the revision of that write.
 ///
 /// A missing key proves nothing, because deleted keys leave no trace. Neither does a revision from
 /// before a restore: its client may have seen writes that were lost. After a client's compaction,
@@ -22,36 +24,40 @@ final class UnchangedKeys {
 
   private UnchangedKeys() {}
 
-  /// Returns the revision at which a watch can continue, or `from` if it can skip nothing.
+  /// Returns how a watch can continue from a revision; empty if it can skip nothing.
   ///
   /// @throws ClusterUnavailableException if that is unknown until the current batch or snapshot has
   ///     been applied
-  static long skip(KeyValueStore store, Bytes key, long from) {
+  static Optional<Skip> skip(KeyValueStore store, Bytes key, long from) {
     if (from < store.history().compacted() || from <= RestoreMark.revision(store)) {
-      return from;
+      return Optional.empty();
     }
     long revision = store.revision();
     long floor = store.history().floor();
     if (floor == History.OFF) {
-      return isOlder(store.entry(key), from) ? Math.max(from, revision + 1) : from;
+      return Optional.ofNullable(store.entry(key)).flatMap(entry -> skip(entry, from, revision));
     }
     if (floor > revision) {
       throw historyIsChanging();
     }
     try {
       // Changes after the floor do not matter, because the history has them.
-      RangeResult found = store.query(RangeQuery.of(KeyRange.only(key)).keysOnly().at(floor));
-      return found.entries().stream().anyMatch(entry -> isOlder(entry, from)) ? floor + 1 : from;
+      RangeResult found = store.query(RangeQuery.of(KeyRange.only(key)).at(floor));
+      return found.entries().stream().findAny().flatMap(entry -> skip(entry, from, floor));
     } catch (CompactedException | UnsupportedOperationException unknown) {
       if (store.history().floor() != floor) {
         throw historyIsChanging();
       }
-      return from; // a custom store may be unable to read past revisions
+      return Optional.empty(); // a custom store may be unable to read past revisions
     }
   }
 
-  private static boolean isOlder(@Nullable Entry entry, long revision) {
-    return entry != null && entry.keyValue().modRevision() < revision;
+  /// @param entry the key's record at the revision `upTo`
+  private static Optional<Skip> skip(Entry entry, long from, long upTo) {
+    long written = entry.keyValue().modRevision();
+    return written <= from && from <= upTo
+        ? Optional.of(new Skip(written == from ? entry : null, upTo + 1))
+        : Optional.empty();
   }
 
   private static ClusterUnavailableException historyIsChanging() {

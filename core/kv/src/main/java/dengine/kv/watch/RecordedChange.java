@@ -2,6 +2,7 @@ package dengine.kv.watch;
 
 import dengine.api.Bytes;
 import dengine.api.KeyRange;
+import dengine.api.KeyValue;
 import dengine.kv.history.LoggedChange;
 import dengine.kv.history.Position;
 import java.util.Arrays;
@@ -67,6 +68,27 @@ record RecordedChange(
         false,
         null,
         logged);
+  }
+
+  /// The put that wrote a record. Its previous value is known only if it created the key.
+  static RecordedChange of(KeyValue written) {
+    byte[] key = written.key().unsafeArray();
+    byte[] value = written.value().unsafeArray();
+    boolean isNew = written.createRevision() == written.modRevision();
+    return new RecordedChange(
+        0,
+        written.modRevision(),
+        0,
+        Kind.PUT,
+        key,
+        0,
+        key.length,
+        value,
+        0,
+        value.length,
+        isNew,
+        null,
+        null);
   }
 
   Position position() {

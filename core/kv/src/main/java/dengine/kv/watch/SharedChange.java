@@ -27,6 +27,7 @@ public final class SharedChange {
   private final PastChanges pastChanges;
   private final Bytes key;
 
+  private boolean isRebuilt;
   private boolean isAfterKnown;
   private @Nullable Entry after;
 
@@ -37,6 +38,20 @@ public final class SharedChange {
     this.change = change;
     this.pastChanges = pastChanges;
     this.key = change.copyKey();
+  }
+
+  /// A put that the history no longer has, rebuilt from the record that it wrote.
+  static SharedChange rebuilt(Entry written, PastChanges pastChanges) {
+    SharedChange put = new SharedChange(RecordedChange.of(written.keyValue()), pastChanges);
+    put.isRebuilt = true;
+    put.isAfterKnown = true;
+    put.after = written;
+    return put;
+  }
+
+  /// Whether this was [#rebuilt]. Its position within its revision is then unknown.
+  boolean isRebuilt() {
+    return isRebuilt;
   }
 
   public long revision() {
@@ -102,6 +117,12 @@ public final class SharedChange {
   ///
   /// @throws CompactedException if the history no longer has it
   public @Nullable Entry before() {
+    if (isRebuilt) {
+      if (change.hasPrevious()) {
+        return null; // it created the key
+      }
+      throw new CompactedException(revision(), revision() + 1);
+    }
     LoggedChange logged = change.logged() != null ? change.logged() : pastChanges.get(position());
     return logged.hadKey() ? logged.replaced().entry(key) : null;
   }

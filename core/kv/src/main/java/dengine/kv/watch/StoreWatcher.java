@@ -150,6 +150,11 @@ final class StoreWatcher extends Watcher implements BufferedWatch.Source {
   }
 
   @Override
+  boolean needsPrevious() {
+    return withPrevious;
+  }
+
+  @Override
   int capacity() {
     return bufferSize;
   }

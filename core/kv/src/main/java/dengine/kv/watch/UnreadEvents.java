@@ -61,6 +61,9 @@ final class UnreadEvents {
   ///
   /// @param repairedAt the last repair; events from before it may be wrong
   WatchEvent historicalEvent(SharedChange change, boolean withPrevious, long repairedAt) {
+    if (change.isRebuilt()) {
+      return made(change.event(withPrevious)); // another key's change may have its position
+    }
     Position position = change.position();
     int slot =
         2 * Math.floorMod(position.revision() + position.ordinal(), SHARED_EVENTS)

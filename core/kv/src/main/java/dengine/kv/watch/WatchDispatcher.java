@@ -3,6 +3,8 @@ package dengine.kv.watch;
 import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.CompactedException;
+import dengine.api.Entry;
+import dengine.api.KeyValue;
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
 import dengine.kv.history.History;
@@ -10,10 +12,12 @@ import dengine.kv.history.PastChanges;
 import dengine.kv.history.Position;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.ToLongBiFunction;
+import org.jspecify.annotations.Nullable;
 
 /// Delivers changes to the watches of all protocols.
 ///
@@ -51,7 +55,7 @@ final class WatchDispatcher {
   private final WatcherIndex synced = new WatcherIndex();
   private final WatcherIndex unsynced = new WatcherIndex();
   private volatile PastChanges pastChanges = PastChanges.none();
-  private volatile ToLongBiFunction<Bytes, Long> unchanged = (unused, from) -> from;
+  private volatile @Nullable BiFunction<Bytes, Long, Optional<Skip>> unchanged;
   private volatile BooleanSupplier isRepairing = () -> false;
   private volatile LongSupplier trustedRevision = () -> 0;
 
@@ -92,7 +96,7 @@ final class WatchDispatcher {
     recent.linkTo(history.history());
   }
 
-  void skipUnchangedKeysWith(ToLongBiFunction<Bytes, Long> skip) {
+  void skipUnchangedKeysWith(BiFunction<Bytes, Long, Optional<Skip>> skip) {
     unchanged = skip;
   }
 
@@ -110,11 +114,57 @@ final class WatchDispatcher {
     return needsRetry;
   }
 
-  /// The revision at which a watch can continue, if the history may not reach back to `from`.
-  long skipUnchanged(Watched what, long from) {
-    return what.prefix() || pastChanges.has(from)
-        ? from
-        : unchanged.applyAsLong(what.bytes(), from);
+  /// Whether [#findSkip] can find anything for these keys. Any thread.
+  boolean maySkip(Watched what) {
+    return unchanged != null && !what.prefix();
+  }
+
+  /// How a watch can continue although the history does not reach back to `from`.
+  private Optional<Skip> findSkip(Watched what, long from) {
+    BiFunction<Bytes, Long, Optional<Skip>> lookup = unchanged;
+    return lookup == null || what.prefix() ? Optional.empty() : lookup.apply(what.bytes(), from);
+  }
+
+  /// See [Watches.Dispatch#startFor].
+  long startFor(Watched what, long from) {
+    Skip skip = pastChanges.has(from) ? null : findSkip(what, from).orElse(null);
+    if (skip == null) {
+      pastChanges.history().get().requireChanges(from);
+    }
+    return skip == null || skip.write() != null ? from : skip.next();
+  }
+
+  /// How a watch can continue from its position.
+  Optional<Skip> findSkip(Watcher watcher) {
+    return findSkip(watcher.what, watcher.position.revision())
+        .filter(skip -> skip.write() == null || canRebuild(watcher, skip.write().keyValue()));
+  }
+
+  /// Only a watch's first event is rebuilt. Later, it may already have a part of the revision.
+  private static boolean canRebuild(Watcher watcher, KeyValue write) {
+    return watcher.position.equals(Position.startOf(watcher.from))
+        && (!watcher.needsPrevious() || write.createRevision() == write.modRevision());
+  }
+
+  /// Moves a watch that was just added past the revisions that the history lacks.
+  void resume(Watcher watcher, Skip skip) {
+    // The original events are better than a rebuilt one, if the recent changes still have them.
+    if (!isSuspended && (skip.write() == null || !hasHistory() || !recent.has(watcher.position))) {
+      advance(watcher, skip);
+    }
+  }
+
+  /// Returns false if the watch cannot take the skip's write now, or has ended.
+  private boolean advance(Watcher watcher, Skip skip) {
+    Entry write = skip.write();
+    if (write != null) {
+      SharedChange put = SharedChange.rebuilt(write, pastChanges);
+      if (!watcher.isReady() || offer(watcher, List.of(put), put.revision()) == 0) {
+        return false;
+      }
+    }
+    watcher.advanceTo(Position.startOf(skip.next()));
+    return true;
   }
 
   /// The number of changes delivered so far, counted once for each watch.
@@ -288,25 +338,30 @@ final class WatchDispatcher {
   /// Offers a watch its matches.
   ///
   /// @return whether it took all. Otherwise its position is that of the first one left
-  @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
   private boolean deliver(DeliveryBatch batch, Watcher watcher) {
     List<SharedChange> changes = watcher.matched;
     watcher.advanceTo(changes.getFirst().position());
-    int taken = 0;
+    int taken =
+        batch.isDeliverableTo(watcher) ? offer(watcher, changes, batch.end().revision() - 1) : 0;
+    watcher.advanceTo(taken < changes.size() ? changes.get(taken).position() : batch.end());
+    return taken == changes.size();
+  }
+
+  /// See [Watcher#accept].
+  @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+  private int offer(Watcher watcher, List<SharedChange> changes, long upTo) {
     try {
-      if (batch.isDeliverableTo(watcher)) {
-        taken = watcher.accept(changes, batch.end().revision() - 1);
-        delivered += taken;
-        watcher.reportedUpTo(taken == 0 ? 0 : changes.get(taken - 1).revision());
-        isFailing = false;
-      }
+      int taken = watcher.accept(changes, upTo);
+      delivered += taken;
+      watcher.reportedUpTo(taken == 0 ? 0 : changes.get(taken - 1).revision());
+      isFailing = false;
+      return taken;
     } catch (CompactedException gone) {
       endCompacted(watcher, Math.max(gone.oldestRevision(), watcher.position.revision() + 1));
     } catch (RuntimeException unreadable) {
       failed(watcher, unreadable);
     }
-    watcher.advanceTo(taken < changes.size() ? changes.get(taken).position() : batch.end());
-    return taken == changes.size();
+    return 0;
   }
 
   /// The store is being replaced, is corrupt, or is closed. The watch is retried later.
@@ -411,17 +466,17 @@ final class WatchDispatcher {
 
   /// The changes at a watch's position are gone, but it may not have needed any of them.
   private void skipOrEnd(Watcher watcher) {
-    long needed = watcher.position.revision();
+    Optional<Skip> skip;
     try {
-      watcher.advanceTo(Position.startOf(skipUnchanged(watcher.what, needed)));
+      skip = findSkip(watcher);
     } catch (RuntimeException unreadable) {
       failed(watcher, unreadable);
       return;
     }
-    if (watcher.position.revision() > needed) {
-      assignGroup(watcher);
-    } else {
+    if (skip.isEmpty()) {
       endOvertaken(watcher);
+    } else if (advance(watcher, skip.get())) {
+      assignGroup(watcher);
     }
   }
 

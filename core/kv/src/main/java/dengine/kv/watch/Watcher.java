@@ -90,6 +90,11 @@ public abstract class Watcher {
     return true;
   }
 
+  /// Whether the watch must end rather than get a change whose previous value is gone.
+  boolean needsPrevious() {
+    return false;
+  }
+
   /// The maximum number of changes that the watch can take at a time. Reading more from the history
   /// is wasted.
   int capacity() {

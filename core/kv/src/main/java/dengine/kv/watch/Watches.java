@@ -16,15 +16,16 @@ import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
 import dengine.kv.history.PastChanges;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.ToLongBiFunction;
 import java.util.random.RandomGenerator;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,11 @@ public final class Watches implements AutoCloseable {
   private sealed interface Registration {}
 
   private record Add(StoreWatcher watcher) implements Registration {}
+
+  /// Adds the watch of a single key from before the history, if the key's record permits that.
+  private record Resume(
+      StoreWatcher watcher, CompactedException tooOld, CompletableFuture<Watch> begun)
+      implements Registration {}
 
   private record Remove(StoreWatcher watcher) implements Registration {}
 
@@ -116,9 +122,8 @@ public final class Watches implements AutoCloseable {
 
   /// Lets the watch of a single key continue although the history does not reach back far enough.
   ///
-  /// @param skip given a key and a revision, returns a revision before which the key has had no
-  ///     further change
-  public void skipUnchangedKeysWith(ToLongBiFunction<Bytes, Long> skip) {
+  /// @param skip given a key and a revision, returns how a watch can continue from there
+  public void skipUnchangedKeysWith(BiFunction<Bytes, Long, Optional<Skip>> skip) {
     dispatcher.skipUnchangedKeysWith(skip);
   }
 
@@ -151,9 +156,10 @@ public final class Watches implements AutoCloseable {
     return dispatch;
   }
 
-  /// Begins a watch. The future is complete when this method returns, with one exception: if the
+  /// Begins a watch. The future is complete when this method returns, with two exceptions. If the
   /// watch wants previous values and a batch is being applied, it completes at the end of the
-  /// batch, on the thread that applies it.
+  /// batch, on the thread that applies it. If a single key is watched from before the history, it
+  /// completes on the worker, which may have to read the key from disk.
   ///
   /// It fails with a [CompactedException] if the revision to start from is too old, a
   /// [RateLimitedException] if there are too many watches, a [ClosedException] after [#close].
@@ -199,21 +205,29 @@ public final class Watches implements AutoCloseable {
       BooleanSupplier permitted,
       CompletableFuture<Watch> begun) {
     try {
-      begun.complete(begin(what, range, options, permitted));
+      CompactedException tooOld = startError(options);
+      if (tooOld != null && !dispatcher.maySkip(what)) {
+        throw tooOld;
+      }
+      StoreWatcher watcher = create(what, range, options, permitted);
+      register(tooOld == null ? new Add(watcher) : new Resume(watcher, tooOld, begun));
+      if (closed) {
+        // The last round of the worker may have missed it.
+        watcher.end(stopped(watcher.from - 1));
+      }
+      if (tooOld == null || closed) {
+        begun.complete(handles.handle(watcher.watch));
+      }
     } catch (CompactedException | ClosedException | RateLimitedException rejection) {
       release(options.previousValues());
       begun.completeExceptionally(rejection);
     }
   }
 
-  private Watch begin(
+  private StoreWatcher create(
       Watched what, @Nullable KeyRange range, WatchOptions options, BooleanSupplier permitted) {
-    long from = options.fromRevision();
-    if (from == 0) {
-      from = history.head().revision() + 1;
-    } else {
-      checkStart(from, options.previousValues());
-    }
+    long from =
+        options.fromRevision() == 0 ? history.head().revision() + 1 : options.fromRevision();
     int asked = options.bufferSize();
     StoreWatcher watcher =
         new StoreWatcher(
@@ -232,21 +246,22 @@ public final class Watches implements AutoCloseable {
       throw new ClosedException("the engine");
     }
     quota.acquire(watcher);
-    register(new Add(watcher));
-    if (closed) {
-      // The last round of the worker may have missed it.
-      watcher.end(stopped(from - 1));
-    }
-    return handles.handle(watcher.watch);
+    return watcher;
   }
 
-  private void checkStart(long from, boolean previous) {
-    long oldest = dispatcher.oldestRevision(previous);
-    if (from < oldest) {
-      throw from < dispatcher.oldestRevision(false)
-          ? new CompactedException(from, oldest)
-          : CompactedException.withoutPreviousValues(from, oldest);
+  /// Null if the changes from the requested revision on are available.
+  private @Nullable CompactedException startError(WatchOptions options) {
+    long from = options.fromRevision();
+    if (from == 0) {
+      return null;
     }
+    long oldest = dispatcher.oldestRevision(options.previousValues());
+    if (from >= oldest) {
+      return null;
+    }
+    return from < dispatcher.oldestRevision(false)
+        ? new CompactedException(from, oldest)
+        : CompactedException.withoutPreviousValues(from, oldest);
   }
 
   private void register(Registration registration) {
@@ -320,10 +335,34 @@ public final class Watches implements AutoCloseable {
             buffers.add(watcher);
           }
         }
+        case Resume resume -> resume(resume);
         case Remove(StoreWatcher watcher) -> buffers.remove(watcher);
         case Task task -> tasks.add(task);
       }
     }
+  }
+
+  private void resume(Resume request) {
+    StoreWatcher watcher = request.watcher();
+    if (watcher.hasEnded()) {
+      request.begun().complete(handles.handle(watcher.watch)); // the node has stopped
+      return;
+    }
+    Optional<Skip> skip;
+    try {
+      skip = dispatcher.findSkip(watcher);
+    } catch (RuntimeException unreadable) {
+      // The watch skips nothing yet. The dispatcher looks again, and reports a lasting failure.
+      skip = Optional.of(new Skip(null, watcher.from));
+    }
+    if (skip.isEmpty()) {
+      watcher.release();
+      request.begun().completeExceptionally(request.tooOld());
+      return;
+    }
+    buffers.add(watcher);
+    dispatcher.resume(watcher, skip.get());
+    request.begun().complete(handles.handle(watcher.watch));
   }
 
   /// Statistics about all watches.
@@ -390,9 +429,10 @@ public final class Watches implements AutoCloseable {
     /// The revision at which a watch can start without missing a change from `from` on. It is later
     /// than `from` if the history starts later, and the keys are known to be unchanged until then.
     ///
+    /// @throws CompactedException if there is none
     /// @throws ClusterUnavailableException if the store cannot tell at the moment
-    public long skipUnchanged(KeyRange keys, long from) {
-      return dispatcher.skipUnchanged(Watched.covering(keys), from);
+    public long startFor(KeyRange keys, long from) {
+      return dispatcher.startFor(Watched.covering(keys), from);
     }
 
     /// Checks that the watches are not [suspended][Watcher#suspended].

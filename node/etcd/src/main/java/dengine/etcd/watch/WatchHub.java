@@ -3,7 +3,6 @@ package dengine.etcd.watch;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.CompactedException;
 import dengine.api.KeyRange;
-import dengine.kv.KeyValueStore;
 import dengine.kv.watch.Watches;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
@@ -17,14 +16,12 @@ final class WatchHub {
 
   final Watches.Dispatch dispatch;
 
-  private final KeyValueStore store;
   private final SequencedSet<WatchKey> compacted = new LinkedHashSet<>();
 
   /// Names a watch without keeping its stream in memory.
   record WatchKey(long stream, long id) {}
 
-  WatchHub(KeyValueStore store, Watches.Dispatch dispatch) {
-    this.store = store;
+  WatchHub(Watches.Dispatch dispatch) {
     this.dispatch = dispatch;
   }
 
@@ -38,11 +35,7 @@ final class WatchHub {
       return Math.max(requested, next);
     }
     try {
-      long from = dispatch.skipUnchanged(keys, requested);
-      if (from == requested) {
-        store.history().requireChanges(from);
-      }
-      return from;
+      return dispatch.startFor(keys, requested);
     } catch (ClusterUnavailableException installing) {
       return requested; // the dispatcher decides once the store can be read again
     }

@@ -52,7 +52,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
       int maxCallsPerConnection) {
     this.context = context;
     this.rules = engine::rules;
-    this.hub = new WatchHub(context.store(), dispatch);
+    this.hub = new WatchHub(dispatch);
     this.limit = new WatchStreamLimit(maxCallsPerConnection);
   }
 

@@ -461,7 +461,7 @@ final class WatchStreamsTest {
         .returns(1, WatchResponse::getEventsCount);
     for (WatchCreateRequest.Builder withGap :
         List.of(
-            of("quiet").setStartRevision(quiet),
+            of("quiet").setStartRevision(quiet - 1),
             of("changed").setStartRevision(changed + 1),
             of("quiet/deleted").setStartRevision(deleted + 1))) {
       stream.create(withGap);

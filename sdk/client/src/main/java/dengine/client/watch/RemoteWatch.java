@@ -241,6 +241,12 @@ final class RemoteWatch implements BufferedWatch.Source {
     }
     if (current.offer(change)) {
       cursor.delivered(change);
+      boolean isOneKey = !what.getPrefix() && !what.hasRange();
+      if (isOneKey && options.previousValues() && change instanceof WatchEvent.Put) {
+        // A put is a key's last change in a revision. Asking for that revision again would fail
+        // once it is compacted, because the previous value is gone.
+        var unused = cursor.progress(change.revision());
+      }
     } else {
       paused = true;
       overflowed = true;

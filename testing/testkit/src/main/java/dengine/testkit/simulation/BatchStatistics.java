@@ -77,6 +77,7 @@ final class BatchStatistics {
           "voter replaced",
           "watch compacted by a restore",
           "watch ended by a compaction",
+          "watch of a key started before a compaction",
           "watch received changes from before a snapshot",
           "whole revisions delivered",
           "write rejected by a follower's quota");

@@ -26,9 +26,13 @@ final class ExpectedHistory {
 
   /// @param read the oldest revision that can be read
   /// @param watch the oldest revision at which a watch can start
-  record Oldest(long read, long watch) {
+  /// @param byClient the highest revision at which a client has compacted
+  record Oldest(long read, long watch, long byClient) {
     Oldest max(Oldest other) {
-      return new Oldest(Math.max(read, other.read), Math.max(watch, other.watch));
+      return new Oldest(
+          Math.max(read, other.read),
+          Math.max(watch, other.watch),
+          Math.max(byClient, other.byClient));
     }
   }
 
@@ -36,7 +40,7 @@ final class ExpectedHistory {
   private final boolean isConfigured;
 
   /// The result of all compactions so far, by the index of each.
-  private final TreeMap<Long, Oldest> compacted = new TreeMap<>(Map.of(0L, new Oldest(0, 0)));
+  private final TreeMap<Long, Oldest> compacted = new TreeMap<>(Map.of(0L, new Oldest(0, 0, 0)));
 
   /// What a read returned while each revision was the current one.
   private final TreeMap<Long, List<Entry>> states = new TreeMap<>();
@@ -66,7 +70,10 @@ final class ExpectedHistory {
           && CompactCommand.is(batch.command(i))) {
         long revision = CompactCommand.decode(batch.command(i)).revision();
         boolean isAutomatic = CompactCommand.isAutomatic(batch.command(i));
-        Oldest oldest = new Oldest(revision, isAutomatic ? revision + 1 : revision);
+        Oldest oldest =
+            isAutomatic
+                ? new Oldest(revision, revision + 1, 0)
+                : new Oldest(revision, revision, revision);
         compacted.put(index, compactedAt(index).max(oldest));
         cluster.coverage().hitIf(isAutomatic, "history compacted automatically");
         if (revision == 0 && !isAutomatic) {
@@ -89,7 +96,9 @@ final class ExpectedHistory {
     if (bug == InjectedBug.NONE || bug == InjectedBug.FOLLOWERS_TRIM_THEIR_HISTORY) {
       VersionHistory history = store.history();
       Oldest expected = retainedAt(revision);
-      Oldest actual = new Oldest(history.floor(), history.oldestChanges()).max(retainedAt(0));
+      Oldest actual =
+          new Oldest(history.floor(), history.oldestChanges(), expected.byClient)
+              .max(retainedAt(0));
       if (!actual.equals(expected)) {
         fail(node, "at revision " + revision + " it has " + actual + " instead of " + expected);
       }
@@ -103,7 +112,7 @@ final class ExpectedHistory {
 
   /// A node that has applied no more than this index must serve anything from here on.
   Oldest retainedAt(long applied) {
-    return compactedAt(applied).max(new Oldest(start - 1, start));
+    return compactedAt(applied).max(new Oldest(start - 1, start, 0));
   }
 
   /// The entries of [#KEYS] at a revision, if that ended a batch on some node.

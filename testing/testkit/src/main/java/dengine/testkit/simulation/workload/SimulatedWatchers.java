@@ -245,17 +245,26 @@ final class SimulatedWatchers {
                 }
                 asked = false;
                 if (failure == null) {
-                  if (began > 0 && began < ledger.history().compactedAt(applied).watch()) {
-                    ledger
-                        .history()
-                        .fail(machine, name + " started at compacted revision " + began);
-                  }
+                  checkStart(machine, began, applied);
                   begun(watch, began, machine);
                 } else {
                   rejected(machine, began, failure);
                 }
                 return null;
               });
+    }
+
+    /// Only a single key may be watched from a revision that an automatic compaction has removed.
+    /// [WatchedEvents] checks that it misses nothing.
+    private void checkStart(SimulatedMachine machine, long from, long applied) {
+      if (from == 0 || from >= ledger.history().compactedAt(applied).watch()) {
+        return;
+      }
+      if (prefix || from < ledger.history().compactedAt(applied).byClient()) {
+        ledger.history().fail(machine, name + " started at compacted revision " + from);
+      }
+      cluster.coverage().hit("watch of a key started before a compaction");
+      watchedEvents.excuseExpiryAt(from);
     }
 
     private void begun(Started watch, long from, SimulatedMachine machine) {

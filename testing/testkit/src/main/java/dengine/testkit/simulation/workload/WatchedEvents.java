@@ -24,6 +24,7 @@ final class WatchedEvents {
 
   private long revision;
   private boolean whole = true;
+  private long excusedExpiry = -1;
 
   /// @param from first revision whose changes are told
   WatchedEvents(
@@ -56,6 +57,11 @@ final class WatchedEvents {
   /// The events that were already delivered from the revision to resume from.
   Set<WatchEvent.Change> toldAlready() {
     return whole ? Set.of() : Set.copyOf(seen);
+  }
+
+  /// A put that is rebuilt from the key's record comes without an expiry that it directly followed.
+  void excuseExpiryAt(long compacted) {
+    excusedExpiry = compacted;
   }
 
   void told(SimulatedMachine where, WatchEvent event) {
@@ -105,8 +111,16 @@ final class WatchedEvents {
   private void finish(SimulatedMachine where, long upTo) {
     for (Set<WatchEvent.Change> all : ledger.between(resumeFrom(), upTo).values()) {
       for (WatchEvent.Change real : all) {
+        boolean isExcused =
+            real instanceof WatchEvent.Delete gone
+                && gone.expired()
+                && gone.revision() == excusedExpiry
+                && gone.revision() == revision
+                && !seen.isEmpty();
         check(
-            !concerns(real) || (real.revision() == revision && seen.contains(asTold(real))),
+            !concerns(real)
+                || isExcused
+                || (real.revision() == revision && seen.contains(asTold(real))),
             where,
             () -> "was not told of " + real + " and is at " + upTo);
       }

@@ -58,7 +58,7 @@ final class WholeRevisionWatch extends Watcher {
           long from = requested == 0 ? dispatch.revision() + 1 : requested;
           try {
             if (from <= dispatch.revision()) {
-              engine.store().history().requireChanges(from);
+              var unused = dispatch.startFor(keys, from);
             }
           } catch (CompactedException gone) {
             started.completeExceptionally(gone);
