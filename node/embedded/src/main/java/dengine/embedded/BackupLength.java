@@ -21,8 +21,7 @@ import java.util.concurrent.TimeoutException;
 /// backup is one file in the portable format, without the history.
 ///
 /// The length usually follows from sizes that the snapshot records. Otherwise, the backup is
-// written
-/// and discarded.
+/// written and discarded.
 final class BackupLength {
 
   private static final System.Logger LOG = System.getLogger(BackupLength.class.getName());

@@ -198,8 +198,7 @@ public interface SnapshotStore {
     /// The length of a backup of [#parts]; empty (the default) if only [#export] can tell.
     ///
     /// @param stateBytes the length of the filtered state, if it is known; otherwise the converter
-    // of
-    ///     the parts is asked
+    ///     of the parts is asked
     /// @hidden
     @ApiStatus.Internal
     @SuppressWarnings({"exports", "InvalidBlockTag"})
