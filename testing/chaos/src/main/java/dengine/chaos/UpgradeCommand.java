@@ -10,7 +10,9 @@ import dengine.chaos.coordination.CoordinationWorkload;
 import dengine.chaos.nemesis.FaultCounts;
 import dengine.chaos.workload.Anomaly;
 import dengine.chaos.workload.RegisterWorkload;
+import dengine.engine.replica.SupportedVersions;
 import dengine.fixtures.TestPorts;
+import dengine.kv.KvStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,10 +42,13 @@ import picocli.CommandLine.Option;
 final class UpgradeCommand implements Callable<Integer> {
 
   private static final Duration PATIENCE = Duration.ofMinutes(3);
-  private static final String NEW_VERSION = "2.5";
 
-  /// Release 0.2.0 cannot read the identity file. Release 0.3.0 finds the cluster version in it,
-  /// unless it first finds a manifest that was written since.
+  /// The highest cluster version of this build. The old release may have the same one.
+  private static final String NEW_VERSION =
+      new SupportedVersions(new KvStore()).newest().toString();
+
+  /// Release 0.2.0 cannot read the identity file. Later releases find the cluster version in it,
+  /// unless 0.3.0 first finds a manifest that was written since.
   private static final Pattern TOO_NEW =
       Pattern.compile(
           "IDENTITY|\\.snap has format 3,|cluster version is " + Pattern.quote(NEW_VERSION));
@@ -182,7 +187,7 @@ final class UpgradeCommand implements Callable<Integer> {
       awaitOnAll("dengine_cluster_version", NEW_VERSION);
       System.out.println("the cluster version is " + NEW_VERSION);
       if (oldVersion.equals(NEW_VERSION)) {
-        // No format has changed, so a rollback stays possible.
+        System.out.println("the old release has the same version, so a rollback must still work");
         replace(3, Release.OLD, load);
         replace(3, Release.NEW, load);
       } else {
