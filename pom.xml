@@ -49,6 +49,7 @@
     <module>testing/fuzz</module>
     <module>testing/stress</module>
     <module>testing/bench</module>
+    <module>testing/released</module>
     <module>testing/archtest</module>
 
     <module>examples</module>

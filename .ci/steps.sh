@@ -8,9 +8,6 @@ tools=${XDG_CACHE_HOME:-$HOME/.cache}/dengine-ci
 # Runs with faults end before the optimizing compiler pays off for their clients.
 export DENGINE_CHAOS_OPTS=-XX:TieredStopAtLevel=1
 
-# The releases that this one must be compatible with.
-declare -A release_commits=([0.1.0]=07d5394 [0.2.0]=b30602f [0.3.0]=bcf206e)
-
 # What the README tells a newcomer to run, on the default Java. It includes the comparison with the API of each release.
 verify() {
   mvn -B -ntp verify || print_failed_tests
@@ -78,7 +75,7 @@ check_tested_on() {
 }
 
 # Compiler warnings, Error Prone, NullAway, Checkstyle, the formatter and Javadoc, over all code and tests. This includes the
-# comparison with other Raft engines, which no other step builds.
+# comparison with other Raft engines, which no other step builds. ShellCheck comes last, so that the rest runs without it.
 lint() {
   local jdk package opens=
   jdk=$(bin/find-java)
@@ -93,6 +90,19 @@ lint() {
   dist/check-javadoc ./*/*/target/lint/reports
   # The Javadoc of all modules together, which also requires a comment on every type and member in it.
   dist/javadoc
+  check_scripts
+}
+
+# Runs ShellCheck on every shell script that .ci/unchecked-scripts does not list.
+check_scripts() {
+  local file scripts=()
+  command -v shellcheck >/dev/null || apt_install shellcheck || skip "no ShellCheck"
+  while read -r file; do
+    if [ -f "$file" ] && { [[ $file == *.sh ]] || head -n 1 "$file" | grep -aqE '^#!.*[/ ](ba|da)?sh( |$)'; }; then
+      scripts+=("$file")
+    fi
+  done < <(git ls-files --cached --others --exclude-standard | grep -vFxf .ci/unchecked-scripts)
+  shellcheck --external-sources "${scripts[@]}"
 }
 
 # The launcher from a folder and through a link, as it is installed; and its refusal of a Java that is too old.
@@ -275,30 +285,28 @@ fuzz() {
   testing/fuzz/run --inputs 5000 --seed 1
 }
 
-# released:VERSION: what users stored with that release opens, whole, and none of its flags, settings, metrics, routes and
-# RPCs is gone. `verify` compares classes and methods. The stored data is next to the project, not in it.
+# released:VERSION: the data that this release stored opens completely, and none of its flags, settings, metrics, routes and
+# RPCs is gone. `verify` compares classes and methods.
 released() {
-  local release=../shared/released/${release_commits[$1]} now list gone missing=
-  [ -d "$release" ] || skip "no data of release $1 at $release"
-  # Dozens of short processes, whose optimizing compilers would double the work.
-  export JDK_JAVA_OPTIONS=-XX:TieredStopAtLevel=1
-  "$release/check"
-  now=$(mktemp -d)
-  "$release/list-surface" "$now"
-  for list in cli config grpc http metrics; do
-    gone=$(LC_ALL=C comm -23 <(LC_ALL=C sort "$release/surface/$list.txt") <(LC_ALL=C sort "$now/$list.txt"))
-    [ -z "$gone" ] || missing+=$(printf '\n%s: %s' "$list" "$gone")
-  done
-  [ -z "$missing" ] || fail "gone since release $1: $missing"
-  rm -r "$now"
+  testing/released/run check "$1"
 }
 
-# upgrade:VERSION: a cluster of that release is upgraded node by node under load, with rollbacks. The release is built from
-# the history.
+# The programs that were written for each release compile against this build, and behave as their manual said.
+programs() {
+  testing/released/run programs
+}
+
+# binaries:VERSION: the programs of this release pass on the release itself, and the same class files pass on this build.
+binaries() {
+  local old
+  old=$(testing/released/build-release "$1")
+  testing/released/run binaries "$1" "$old"
+}
+
+# upgrade:VERSION: a cluster of this release is upgraded node by node under load, with rollbacks.
 upgrade() {
   local old
-  [ -d ../shared/released ] || skip "no script that builds earlier releases at ../shared/released"
-  old=$(../shared/released/07d5394/released "${release_commits[$1]}")
+  old=$(testing/released/build-release "$1")
   testing/chaos/run upgrade --from "$old/bin/dengine" --seed 1
 }
 

@@ -1,0 +1,90 @@
+package dengine.released;
+
+import static java.util.stream.Collectors.joining;
+
+import dengine.fixtures.TestPorts;
+import dengine.fixtures.process.ChildProcess;
+import dengine.fixtures.process.Launcher;
+import dengine.released.support.Workspace;
+import java.io.File;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.spi.ToolProvider;
+import java.util.stream.Stream;
+
+/// The compiled programs of some releases.
+///
+/// @param classes the directory with their class files
+/// @param names their main classes
+record Programs(Path classes, List<String> names) {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
+
+  /// More than a program needs for its servers.
+  private static final int PORTS_PER_PROGRAM = 4;
+
+  static Programs compile(List<Release> releases, Build build, Path classes) throws IOException {
+    List<String> names = new ArrayList<>();
+    List<String> arguments = new ArrayList<>(List.of("-proc:none", "-encoding", "UTF-8"));
+    arguments.addAll(List.of("-cp", build.classPath(), "-d", classes.toString()));
+    arguments.addAll(List.of("-sourcepath", Release.PROGRAMS.toString()));
+    arguments.add(Release.PROGRAMS.resolve("support/Runner.java").toString());
+    for (Release release : releases) {
+      Path sources = Release.PROGRAMS.resolve(release.programPackage());
+      for (String file : Release.namesIn(sources)) {
+        arguments.add(sources.resolve(file).toString());
+        names.add(release.programPackage() + "." + file.replace(".java", ""));
+      }
+    }
+    StringWriter messages = new StringWriter();
+    PrintWriter out = new PrintWriter(messages, true);
+    ToolProvider javac =
+        ToolProvider.findFirst("javac")
+            .orElseThrow(() -> new IllegalStateException("this Java has no compiler; use a JDK"));
+    if (javac.run(out, out, arguments.toArray(String[]::new)) != 0) {
+      throw new IllegalStateException("the programs do not compile:\n" + messages);
+    }
+    return new Programs(classes, names);
+  }
+
+  /// Runs all programs in one JVM, and returns one line for each that did not pass.
+  List<String> run(Build build, Workspace workspace) throws IOException {
+    String addresses =
+        Stream.generate(TestPorts::address)
+            .limit((long) names.size() * PORTS_PER_PROGRAM)
+            .collect(joining(","));
+    List<String> options =
+        List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-Xmx1g",
+            "-Ddengine.test.insecurePasswordHashing=true",
+            "-Dorg.springframework.boot.logging.LoggingSystem=none",
+            "-Dprograms.launcher=" + build.launcher(),
+            "-Dprograms.addresses=" + addresses,
+            "-cp",
+            classes + File.pathSeparator + build.classPath());
+    Path log = workspace.path("programs.log");
+    Launcher java = Launcher.java(options, "support.Runner", names.toArray(String[]::new));
+    try (ChildProcess runner = workspace.isolate(java).logTo(log).start()) {
+      runner.exitsWithin(TIMEOUT);
+    }
+    List<String> failures = new ArrayList<>();
+    for (String name : names) {
+      Path result = workspace.path(name + ".result");
+      if (!Files.exists(result)) {
+        failures.add(name + " did not finish; " + Workspace.tail(log));
+        break;
+      } else if (!Files.readString(result).equals("passed")) {
+        failures.add(name + ": " + Files.readString(result));
+      }
+    }
+    return failures;
+  }
+}

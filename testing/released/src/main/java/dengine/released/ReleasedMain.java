@@ -1,0 +1,136 @@
+package dengine.released;
+
+import dengine.fixtures.process.Launcher;
+import dengine.released.archive.Archive;
+import dengine.released.archive.Archives;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ScopeType;
+
+/// The command line of `testing/released/run`.
+@Command(
+    name = "testing/released/run",
+    description = "Checks this build against earlier releases.",
+    synopsisSubcommandLabel = "COMMAND")
+public final class ReleasedMain {
+
+  private static final String SURFACE = "surface";
+
+  private final CommandLine parser = new CommandLine(this);
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      scope = ScopeType.INHERIT,
+      description = "Show this help.")
+  boolean help;
+
+  private ReleasedMain() {}
+
+  /// Exits with 0 if all checks passed, 1 if not, and 2 for an invalid command line.
+  public static void main(String[] arguments) {
+    // SLF4J warns if several threads log while it initializes.
+    LoggerFactory.getILoggerFactory();
+    System.exit(new ReleasedMain().parser.execute(arguments));
+  }
+
+  @Command(name = "check", description = "Open a release's archives, and compare its surface.")
+  int check(
+      @Parameters(index = "0", paramLabel = "VERSION") String version,
+      @Parameters(index = "1..*", paramLabel = "NAME", description = "Archives, or `surface`.")
+          @Nullable List<String> names)
+      throws IOException, InterruptedException {
+    Release release = release(version);
+    Map<String, Checks.Check> all = new TreeMap<>();
+    for (Map.Entry<String, Archive> archive : Archives.of(version).entrySet()) {
+      Path stored = release.data().resolve(archive.getKey());
+      all.put(archive.getKey(), workspace -> archive.getValue().check(stored, workspace));
+    }
+    all.put(SURFACE, workspace -> Surface.ofThisBuild(workspace).missingFrom(release));
+    if (names != null) {
+      require(
+          all.keySet().containsAll(names),
+          "release " + version + " has only " + String.join(", ", all.keySet()));
+      all.keySet().retainAll(names);
+    }
+    Checks checks = new Checks();
+    all.forEach((name, check) -> checks.start(version + " " + name, check));
+    return checks.finish();
+  }
+
+  @Command(
+      name = "programs",
+      description = "Compile the programs of all releases against this build, and run them.")
+  int programs() throws IOException, InterruptedException {
+    Checks checks = new Checks();
+    Programs programs = Programs.compile(Release.all(), Build.current(), checks.path("classes"));
+    checks.start(
+        programs.names().size() + " programs",
+        workspace -> programs.run(Build.current(), workspace));
+    return checks.finish();
+  }
+
+  @Command(
+      name = "binaries",
+      description =
+          "Compile a release's programs against that release. Run those classes on it, and on"
+              + " this build.")
+  int binaries(
+      @Parameters(paramLabel = "VERSION") String version,
+      @Parameters(paramLabel = "DIRECTORY", description = "What build-release has printed.")
+          Path home)
+      throws IOException, InterruptedException {
+    List<Release> releases = List.of(release(version));
+    require(Files.isDirectory(home.resolve("lib")), home + " is not the output of build-release");
+    Build old = Build.in(home);
+    Checks checks = new Checks();
+    Programs programs = Programs.compile(releases, old, checks.path("classes"));
+    checks.start(version + " programs on the release", workspace -> programs.run(old, workspace));
+    checks.start(
+        version + " programs on this build", workspace -> programs.run(Build.current(), workspace));
+    return checks.finish();
+  }
+
+  @Command(name = "record", description = "Write the archives and the surface of a new release.")
+  int record(@Parameters(paramLabel = "VERSION") String version)
+      throws IOException, InterruptedException {
+    require(version.matches("\\d+\\.\\d+\\.\\d+"), version + " is not a version such as 1.2.0");
+    Release release = new Release(version);
+    require(!Files.exists(release.data()), release.data() + " exists, and must never change");
+    Checks checks = new Checks();
+    checks.start(
+        "recording " + version,
+        workspace -> {
+          Surface.ofThisBuild(workspace).record(release);
+          workspace.killServers();
+          Launcher git = Launcher.program("git", "rev-parse", "HEAD").directory(Release.MODULE);
+          Files.write(release.data().resolve("commit"), git.run().requireSuccess().lines());
+          Archives.record(release.data(), workspace.path("archives"));
+          return List.of();
+        });
+    return checks.finish();
+  }
+
+  private Release release(String version) throws IOException {
+    List<String> versions = Release.all().stream().map(Release::version).toList();
+    require(versions.contains(version), "the releases are " + String.join(", ", versions));
+    return new Release(version);
+  }
+
+  private void require(boolean condition, String problem) {
+    if (!condition) {
+      throw new ParameterException(parser, problem);
+    }
+  }
+}

@@ -1,0 +1,99 @@
+package dengine.released.archive;
+
+import dengine.released.support.Facts;
+import dengine.released.support.Workspace;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+
+/// The archives of each release, by the name of their directory.
+///
+/// A cluster's data contains the addresses of its members, so the ports are fixed.
+public final class Archives {
+
+  private static final Layout MEMORY = Layout.inMemory(21831);
+  private static final Layout ROCKSDB = Layout.inMemory(21832).withRocksDbOn(21832);
+  private static final Layout CLUSTER = Layout.inMemory(21833, 21834, 21835).withRocksDbOn(21835);
+  private static final Layout SERVICE = Layout.inMemory(21837, 21838, 21839);
+  private static final Layout RESTORED_SERVICE = Layout.restored(21840);
+
+  private Archives() {}
+
+  /// The archives of a release. Releases after 0.4.0 have those that [#record] writes.
+  public static Map<String, Archive> of(String version) {
+    return switch (version) {
+      case "0.1.0" ->
+          Map.of(
+              "embedded-clean", FirstReleaseArchive.IN_MEMORY,
+              "embedded-killed", FirstReleaseArchive.IN_MEMORY,
+              "rocksdb-clean", FirstReleaseArchive.ROCKSDB,
+              "rocksdb-killed", FirstReleaseArchive.ROCKSDB,
+              "cluster-clean", FirstReleaseArchive.CLUSTER,
+              "cluster-killed", FirstReleaseArchive.CLUSTER,
+              "backup", FirstReleaseArchive.BACKUP);
+      case "0.2.0" -> secondRelease();
+      case "0.3.0" -> thirdRelease();
+      default ->
+          Map.of(
+              "memory-killed", store(MEMORY),
+              "rocksdb-killed", store(ROCKSDB),
+              "cluster-killed", store(CLUSTER),
+              "backup", store(Layout.restored(21836)),
+              "service-killed", new ApplicationArchive("catalog", SERVICE),
+              "service-backup", new ApplicationArchive("catalog", RESTORED_SERVICE),
+              "codec-json", new CodecArchive());
+    };
+  }
+
+  /// Writes the archives of this build into a directory.
+  public static void record(Path release, Path scratch) throws Exception {
+    try (Workspace workspace = new Workspace(scratch.resolve("memory"))) {
+      new StoreRecording(MEMORY, workspace).record(release.resolve("memory-killed"));
+    }
+    try (Workspace workspace = new Workspace(scratch.resolve("rocksdb"))) {
+      StoreRecording recording = new StoreRecording(ROCKSDB, workspace);
+      Facts facts = recording.record(release.resolve("rocksdb-killed"));
+      recording.recordBackup(facts, release.resolve("backup"));
+    }
+    try (Workspace workspace = new Workspace(scratch.resolve("cluster"))) {
+      new StoreRecording(CLUSTER, workspace).record(release.resolve("cluster-killed"));
+    }
+    recordService(release, scratch);
+    CodecArchive.record(release.resolve("codec-json"));
+  }
+
+  /// A backup takes a snapshot, so the data directories are packed first.
+  private static void recordService(Path release, Path scratch) throws IOException {
+    ApplicationArchive killed = new ApplicationArchive("catalog", SERVICE);
+    try (Workspace workspace = new Workspace(scratch.resolve("service"))) {
+      Facts written = killed.run("fill", workspace);
+      killed.record(written, workspace, release.resolve("service-killed"));
+      killed.run("back-up", workspace);
+      new ApplicationArchive("catalog", RESTORED_SERVICE)
+          .record(written, workspace, release.resolve("service-backup"));
+    }
+  }
+
+  private static Map<String, Archive> secondRelease() {
+    StoreFacts.Scope scope = StoreFacts.Scope.CURRENT_STATE;
+    return Map.of(
+        "memory-killed", new StoreArchive(Layout.inMemory(21811), scope),
+        "rocksdb-killed", new StoreArchive(Layout.inMemory(21812).withRocksDbOn(21812), scope),
+        "cluster-clean", new StoreArchive(Layout.inMemory(21813, 21814, 21815), scope),
+        "backup", new StoreArchive(Layout.restored(21816), scope));
+  }
+
+  private static Map<String, Archive> thirdRelease() {
+    StoreFacts.Scope scope = StoreFacts.Scope.HISTORY;
+    return Map.of(
+        "memory-killed", new StoreArchive(Layout.inMemory(21821), scope),
+        "rocksdb-killed", new StoreArchive(Layout.inMemory(21822).withRocksDbOn(21822), scope),
+        "cluster-clean", new StoreArchive(Layout.inMemory(21823, 21824, 21825), scope),
+        "backup", new StoreArchive(Layout.restored(21826), scope),
+        "replica-killed", new ApplicationArchive("ledger", Layout.inMemory(21827)));
+  }
+
+  private static StoreArchive store(Layout layout) {
+    return new StoreArchive(layout, StoreFacts.Scope.HISTORY_IN_PARTS);
+  }
+}
