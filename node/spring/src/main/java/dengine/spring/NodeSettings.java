@@ -309,8 +309,7 @@ final class NodeSettings {
     }
   }
 
-  /// The id in a property, or else in a variable or the file. The complete settings are validated
-  // later.
+  /// The id in a property, a variable or the file. The complete settings are validated later.
   private Optional<Integer> configuredId() {
     Given id = given.get(NODE_ID);
     try {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dengine.api.Client;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedNode;
+import dengine.embedded.Replica;
 import dengine.fixtures.TestPorts;
 import dengine.fixtures.process.ChildProcess;
 import dengine.fixtures.process.Launcher;
@@ -44,6 +45,7 @@ import org.springframework.boot.actuate.health.HealthEndpoint;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
+import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
@@ -87,6 +89,13 @@ class SharedLifecycleTest {
   }
 
   static class Child {}
+
+  static class FailingCounter extends ReplicaTest.Counter {
+    @Override
+    public Long apply(ReplicaTest.Add command) {
+      throw new AssertionError("injected");
+    }
+  }
 
   @TempDir private Path data;
   private final String http = TestPorts.address();
@@ -250,6 +259,27 @@ class SharedLifecycleTest {
 
               assertThat(probes(context)).isEqualTo("DOWN OUT_OF_SERVICE");
               await().until(() -> events.equals(List.of(LivenessState.BROKEN)));
+            });
+  }
+
+  @Test
+  void anErrorThatStopsTheNodeBreaksTheApplicationAndLetsTheJvmExit() {
+    Set<Thread> before = keepAliveThreads();
+    runner()
+        .withConfiguration(AutoConfigurations.of(ReplicaAutoConfiguration.class))
+        .withBean(FailingCounter.class)
+        .run(
+            context -> {
+              AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);
+              @SuppressWarnings("unchecked")
+              Replica<?, ReplicaTest.Add, Long> replica = context.getBean(Replica.class);
+
+              var unused = replica.submitAsync(new ReplicaTest.Add(1));
+
+              await().until(() -> before.containsAll(keepAliveThreads()));
+              assertThat(context.getBean(ApplicationAvailability.class).getLivenessState())
+                  .isEqualTo(LivenessState.BROKEN);
+              assertThat(get("/livez")).startsWith("503 stopped");
             });
   }
 
