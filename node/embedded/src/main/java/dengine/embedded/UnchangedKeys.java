@@ -10,7 +10,7 @@ import dengine.api.RangeResult;
 import dengine.kv.KeyValueStore;
 import dengine.kv.access.RestoreMark;
 import dengine.kv.history.History;
-import dengine.kv.watch.Skip;
+import dengine.kv.history.Skip;
 import java.util.Optional;
 
 /// Lets the watch of a single key skip revisions that the history no longer has, if the key's

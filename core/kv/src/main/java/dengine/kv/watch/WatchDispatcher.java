@@ -10,6 +10,7 @@ import dengine.api.WatchEvent.Reason;
 import dengine.kv.history.History;
 import dengine.kv.history.PastChanges;
 import dengine.kv.history.Position;
+import dengine.kv.history.Skip;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -15,6 +15,7 @@ import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
 import dengine.kv.history.PastChanges;
+import dengine.kv.history.Skip;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
