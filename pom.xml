@@ -140,7 +140,7 @@
     <grpc.oldest>1.70.0</grpc.oldest>
     <gson.oldest>2.11.0</gson.oldest>
     <micrometer.oldest>1.15.0</micrometer.oldest>
-    <netty.oldest>4.1.110.Final</netty.oldest>
+    <netty.oldest>4.1.113.Final</netty.oldest>
     <!-- The first with GlobalOpenTelemetry.getOrNoop, which we call only if it exists. Spring Boot 3.5 has 1.49. -->
     <opentelemetry.oldest>1.57.0</opentelemetry.oldest>
     <protobuf.oldest>3.25.0</protobuf.oldest>

@@ -26,6 +26,24 @@ keep_downloads() {
   done
 }
 
+# install_built <checkout>: puts the libraries of its latest build into the repository in $scratch, with their POMs. This
+# takes no time, and unlike `mvn install` it replaces no jar that another check is using. Builds them if there are none.
+install_built() (
+  cd "$1" || exit
+  local module name jar folder
+  for module in . $(published_modules); do
+    name=$(sed -n 's|^  <artifactId>\(.*\)</artifactId>|\1|p' "$module/pom.xml")
+    folder=$scratch/m2/io/dengine/$name/$version
+    mkdir -p "$folder"
+    cp "$module/pom.xml" "$folder/$name-$version.pom"
+    ! grep -q '<packaging>pom' "$module/pom.xml" || continue
+    jar=$module/target/fast/$name-$version.jar
+    [ ! "$module/target/$name-$version.jar" -nt "$jar" ] || jar=$module/target/$name-$version.jar
+    [ -e "$jar" ] || maven -Dfast -Dmaven.test.skip --projects "$(published_modules | paste -sd ,)" --also-make package
+    cp "$jar" "$folder/"
+  done
+)
+
 maven() {
   mvn -B -ntp -q -Dstyle.color=never -Dmaven.repo.local="$scratch/m2" "$@" >"$scratch/maven.log" 2>&1 ||
     fail "mvn $* failed"
@@ -44,7 +62,7 @@ maven_on_published() (
 # The applications that `package_applications` builds, each in its directory in $scratch.
 names=()
 
-# project <name> <Java> "<libraries of d-engine...>" <sources...>: without a framework. The sources are copies of examples.
+# project <name> <Java> "<libraries of d-engine...>" [sources...]: without a framework. The sources are copies of examples.
 project() {
   local pom library libraries=
   for library in $3; do
@@ -57,7 +75,7 @@ project() {
   names+=("$1")
   mkdir "$scratch/$1"
   echo "${pom/LIBRARIES/$libraries}" >"$scratch/$1/pom.xml"
-  (cd examples && cp -r --parents "${@:4}" "$scratch/$1")
+  [ $# = 3 ] || (cd examples && cp -r --parents "${@:4}" "$scratch/$1")
 }
 
 # package_applications [arguments of Maven...]

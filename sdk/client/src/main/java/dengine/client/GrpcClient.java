@@ -33,6 +33,7 @@ import dengine.client.connection.ClientOptions;
 import dengine.client.connection.NettyLoop;
 import dengine.client.watch.RemoteWatches;
 import dengine.net.Address;
+import dengine.net.Libraries;
 import dengine.tls.ClientTls;
 import dengine.tls.TlsFiles;
 import java.nio.file.Path;
@@ -428,6 +429,7 @@ public final class GrpcClient implements Client {
 
     /// Copies the settings, because the builder may change before a standby client connects.
     private Supplier<ClientLoop> network() {
+      Libraries.requireCompatible();
       TlsFiles files = tls;
       String host = serverName;
       String name = user;

@@ -16,6 +16,7 @@ import dengine.client.connection.ClientOptions;
 import dengine.client.connection.NettyLoop;
 import dengine.client.connection.ServiceCommands;
 import dengine.json.Json;
+import dengine.net.Libraries;
 import dengine.proto.v1.EventPage;
 import dengine.proto.v1.ServiceResponse;
 import dengine.tls.ClientTls;
@@ -362,6 +363,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
       if (loop != null) {
         return new ReplicaClient<>(this, loop);
       }
+      Libraries.requireCompatible();
       ClientTls secured = tls == null ? null : new ClientTls(tls);
       return new ReplicaClient<>(
           this, new NettyLoop(ClientOptions.CONNECT_TIMEOUT, secured, serverName));

@@ -3,6 +3,7 @@ package dengine.grpc.server;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.WireError;
 import dengine.grpc.direct.DirectMethods;
+import dengine.net.Libraries;
 import dengine.tls.NodeCertificates;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
@@ -85,6 +86,7 @@ public final class GrpcServer {
   /// @param loops the event loops; the caller shuts them down
   public GrpcServer(
       Options options, PeerProtocol peers, EventLoopGroup loops, RequestMemory memory) {
+    Libraries.requireCompatible();
     this.detector = new ProtocolDetector(peers, options, http, () -> closing);
     this.pacer = new InboundPacer(memory, loops, options.patience());
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
