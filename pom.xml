@@ -76,6 +76,8 @@
     <!-- For modules whose slow tests compute for a long time. The profiles that run slow tests enable the optimizing compiler. -->
     <test.tuning.computing>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn128m</test.tuning.computing>
     <test.pages/>
+    <!-- The agent of the coverage profile. -->
+    <test.coverage/>
     <!-- JVMs that run a module's test classes at the same time. Each has to warm up, so only modules with many tests use two. -->
     <test.forks>1</test.forks>
     <!-- `mvn verify` runs the first tier: every test that is not tagged slow. -->
@@ -100,6 +102,7 @@
     <grpc.version>1.83.1</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.annotations.version>2.19.0</jackson.annotations.version>
+    <jacoco.version>0.8.14</jacoco.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jetbrains.annotations.version>26.1.0</jetbrains.annotations.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -490,7 +493,7 @@
           <configuration>
             <enableAssertions>true</enableAssertions>
             <useModulePath>false</useModulePath>
-            <argLine>${test.tuning} ${test.pages} ${test.jvm.args}</argLine>
+            <argLine>@{test.coverage} ${test.tuning} ${test.pages} ${test.jvm.args}</argLine>
             <forkCount>${test.forks}</forkCount>
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
@@ -803,6 +806,40 @@
         <!-- With -am, most modules do not have the named test. -->
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
+    </profile>
+
+    <!-- Reports what a module's own tests cover, in its target/site/jacoco. There is no threshold. -->
+    <profile>
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <executions>
+              <execution>
+                <id>record-coverage</id>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <propertyName>test.coverage</propertyName>
+                  <includes>
+                    <include>dengine.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+              <execution>
+                <id>report-coverage</id>
+                <goals>
+                  <goal>report</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- The comparison with other Raft engines, which no other build should have to download. testing/bench/peers/run builds it. -->
