@@ -6,6 +6,7 @@ import dengine.api.Client;
 import dengine.api.Lifecycle;
 import dengine.client.GrpcClient;
 import dengine.client.Tracing;
+import dengine.net.Address;
 import dengine.tls.TlsFileException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,9 +73,9 @@ final class GrpcClientAutoConfiguration {
   /// change the connection to another cluster, or an identity that the properties have chosen.
   private static Variables clientVariables(DEngineProperties properties, Environment environment) {
     Variables variables = Variables.of(environment);
-    String endpoints = variables.get("DENGINE_ENDPOINTS").orElse("").replace(" ", "");
+    List<String> endpoints = Address.split(variables.get("DENGINE_ENDPOINTS").orElse(""));
     boolean apply =
-        List.of(endpoints.split(",", 0)).equals(properties.endpoints())
+        endpoints.equals(Address.split(String.join(",", properties.endpoints())))
             && properties.tls().files().isEmpty();
     return apply ? variables : new Variables(Map.of());
   }

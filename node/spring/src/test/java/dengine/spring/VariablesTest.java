@@ -176,9 +176,10 @@ class VariablesTest {
                     .hasStackTraceContaining("environment variable DENGINE__CLUSTER__PRIORITY"));
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"%s", "%s\n", "%1$s %1$s", "%1$s;%1$s", ",%1$s,\t%1$s"})
   @Tag("slow")
-  void aClientConnectsWithTheVariablesOfTheCommandLine() throws IOException {
+  void aClientConnectsWithTheVariablesOfTheCommandLine(String endpoints) throws IOException {
     Duration day = Duration.ofDays(1);
     CertificateAuthority ca = CertificateAuthority.create("test", day);
     Path authority = files.resolve("ca.crt");
@@ -190,7 +191,7 @@ class VariablesTest {
 
     try (TestServer server = new TestServer(files.resolve("server"), tls)) {
       with(Map.of(
-              "DENGINE_ENDPOINTS", server.address(),
+              "DENGINE_ENDPOINTS", endpoints.formatted(server.address()),
               "DENGINE_TLS_CA", authority.toString(),
               "DENGINE_TLS_SERVER_NAME", "store.example",
               "DENGINE_CERT", certificate.toString(),
