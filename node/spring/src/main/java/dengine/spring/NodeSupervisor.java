@@ -1,5 +1,6 @@
 package dengine.spring;
 
+import dengine.api.NodeState;
 import dengine.embedded.EmbeddedNode;
 import dengine.embedded.EngineConfig;
 import java.util.Map;
@@ -75,9 +76,11 @@ final class NodeSupervisor implements DestructionAwareBeanPostProcessor, Priorit
                     && !node.admin().isDraining());
   }
 
-  /// Whether no node has stopped, unless Spring closed it.
+  /// Whether no node has stopped, unless Spring closed it. It does not call `terminated()`, because
+  /// a node keeps each of those futures until it stops.
   boolean areLive() {
-    return nodes.keySet().stream().noneMatch(node -> node.terminated().isDone());
+    return nodes.keySet().stream()
+        .noneMatch(node -> node.lifecycle().state().phase() == NodeState.Phase.STOPPED);
   }
 
   /// Only a node that other processes can depend on does, so that a command-line application with a
