@@ -130,17 +130,22 @@ final class TransactionText {
 
   /// Returns the part that follows these empty lines and comments.
   ///
-  /// Two empty lines skip the success part, unless they only set off a comment.
+  /// Two empty lines skip the success part, unless they only set off a comment. If only one part
+  /// can follow, empty lines with comments between them count as one.
   private int next(int part, List<String> gap, boolean conditional) {
+    // Without conditions, a failure part would never run.
+    int last = conditional ? 2 : 1;
     int empty = Collections.frequency(gap, "");
+    boolean hasTwoInARow = Collections.indexOfSubList(gap, List.of("", "")) >= 0;
     if (empty >= 2 && gap.getLast().isEmpty() && !gap.get(gap.size() - 2).isEmpty()) {
       empty = 1;
-      if (part == 0 && conditional && Collections.indexOfSubList(gap, List.of("", "")) >= 0) {
+      if (part == 0 && conditional && hasTwoInARow) {
         ambiguousLine = line;
       }
+    } else if (empty >= 2 && part + 1 == last && !hasTwoInARow) {
+      empty = 1;
     }
-    // Without conditions, a failure part would never run.
-    if (part + empty > (conditional ? 2 : 1)) {
+    if (part + empty > last) {
       throw unclearPart();
     }
     return part + empty;

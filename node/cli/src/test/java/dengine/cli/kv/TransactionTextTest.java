@@ -58,6 +58,17 @@ final class TransactionTextTest {
     assertThat(warnings).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"\n# heading\n\n# note\n", "\n# one\n\n# two\n\n# three\n"})
+  void commentsAreNoErrorIfOnlyOnePartCanFollow(String gap) {
+    assertThat(parse(gap + "get a")).isEqualTo(Transaction.of(Operation.get("a")));
+    assertThat(parse("ver(a) = 0\n\nget a\n" + gap + "get b"))
+        .isEqualTo(
+            Transaction.when(Condition.absent("a"))
+                .then(Operation.get("a"))
+                .otherwise(Operation.get("b")));
+  }
+
   @Test
   void twoEmptyLinesBeforeACommentStartTheSuccessPartWithAWarning() {
     assertThat(parse("ver(a) = 0\n\n\n# note\n\nget a"))
