@@ -280,8 +280,8 @@ public final class EmbeddedClient implements Client, CallerAware {
     }
   }
 
-  /// A watch begins at once, except one with previous values: it waits for the batch that is being
-  /// applied.
+  /// Most watches begin at once. One with previous values waits for the batch that is being
+  /// applied, and one from before the history waits until its key has been read.
   private Watch awaitBegin(CompletableFuture<Watch> watch) {
     try {
       return watch.get(context.deadline().toNanos(), TimeUnit.NANOSECONDS);
