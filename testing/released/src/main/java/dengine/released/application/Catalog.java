@@ -84,10 +84,10 @@ final class Catalog {
   private final List<String> journal = new ArrayList<>(List.of("opened"));
   private final Map<String, Values.All> values = new TreeMap<>(Comparator.reverseOrder());
   private final Set<String> byRank =
-      new TreeSet<>(Comparator.comparing(label -> -this.ranks.get(label)));
+      new TreeSet<>(Comparator.comparingInt(label -> -this.ranks.get(label)));
   private final Map<String, Integer> ranks = new HashMap<>();
   private final Queue<String> shortestFirst =
-      new PriorityQueue<>(Comparator.comparing(String::length));
+      new PriorityQueue<>(Comparator.comparingInt(String::length));
   private final Map<String, Card> leastRecentFirst = new LinkedHashMap<>(16, 0.75f, true);
   private final Map<String, String> withNullKey = new LinkedHashMap<>();
   private final Map<String, Shelf> shelves = new LinkedHashMap<>();
