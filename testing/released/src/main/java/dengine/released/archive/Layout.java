@@ -44,8 +44,8 @@ record Layout(List<Integer> ports, Set<Integer> rocksDbPorts, boolean backup) {
   void unpack(Path stored, Workspace workspace) {
     workspace.unpack(stored.resolve(DATA));
     if (backup) {
-      String restore = "snapshot restore %s --dir node-1 --members %s";
-      workspace.dengine(restore.formatted(BACKUP, members())).run().requireSuccess();
+      String restore = "snapshot restore " + BACKUP + " --dir node-1 --members " + members();
+      workspace.dengine(restore).run().requireSuccess();
     }
   }
 

@@ -85,8 +85,9 @@ final class StoreFacts {
       long before = key("/early/key-01").modified() - 1;
       List<String> value = commands.run("get /early/key-01 --revision " + before);
       found.put("native read of the past", String.join("\n", value));
-      String watch = "watch / --prefix --prev -o json --from %d --count %d";
-      found.put("native watch", summary(commands.run(watch.formatted(oldest + 1, changes))));
+      String watch =
+          "watch / --prefix --prev -o json --from " + (oldest + 1) + " --count " + changes;
+      found.put("native watch", summary(commands.run(watch)));
     }
     return found;
   }
