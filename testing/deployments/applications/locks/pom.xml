@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The application's libraries besides d-engine. testing/deployments/check-embedded-cluster fills in the version. -->
+<!-- Spring Boot chooses the versions of all libraries that it manages. testing/deployments/check-embedded-cluster fills in the capitals. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
@@ -16,10 +16,24 @@
   <artifactId>locks</artifactId>
   <version>1</version>
 
+  <properties>
+    <java.version>21</java.version>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-spring-boot-starter</artifactId>
+      <version>DENGINE_VERSION</version>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine</artifactId>
+      <version>DENGINE_VERSION</version>
     </dependency>
     <!-- For /metrics. -->
     <dependency>
@@ -31,9 +45,11 @@
   <build>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-maven-plugin</artifactId>
+        <configuration>
+          <mainClass>locks.Application</mainClass>
+        </configuration>
       </plugin>
     </plugins>
   </build>
