@@ -35,6 +35,9 @@ import java.util.function.Function;
 /// configuration in its log and snapshot is replaced by the given members, but keeps its cluster
 /// version. The identity is written last, when everything else is durable: a failure leaves nothing
 /// behind, and what a crash leaves is not a data directory yet and can be deleted.
+///
+/// The directory may exist, as long as it holds no files of a node. Other entries, such as a
+/// volume's `lost+found`, are never read or deleted.
 public final class NewDirectory {
 
   /// Exists inside the new directory while a survivor's log is applied.
@@ -111,9 +114,9 @@ public final class NewDirectory {
   /// cluster like members with empty disks: only then do they agree on each other's disks.
   ///
   /// @param snapshot the file, which is verified while it is copied
-  /// @param directory must not exist, or must be empty
-  /// @throws StorageException when the file is corrupt, the directory is not empty, or an I/O error
-  ///     occurs
+  /// @param directory must not hold files of a node
+  /// @throws StorageException when the file is corrupt, the directory holds such files, or an I/O
+  ///     error occurs
   public static void restore(
       StorageOptions options, Path snapshot, Path directory, Founding founding) {
     restore(options, snapshot, directory, founding, Gap.NONE);
@@ -169,13 +172,13 @@ public final class NewDirectory {
   /// it keeps its data, but no node starts on it.
   ///
   /// @param survivor the old directory; its node must not be running
-  /// @param directory must not exist, or must be empty
+  /// @param directory must not hold files of a node
   /// @param founding must have one member
   /// @return empty on success; otherwise why the old directory could not be fenced in the last
   ///     step. In that case the new one is complete, and the operator must not start a node on the
   ///     old one
   /// @throws StorageException when the old directory is in use, corrupt or cannot be fenced, the
-  ///     new one is not empty, or an I/O error occurs
+  ///     new one holds such files, or an I/O error occurs
   public static Optional<StorageException> recover(
       StorageOptions options, Path survivor, Path directory, Founding founding) {
     return recover(options, survivor, directory, founding, NewDirectory::copyLog);
@@ -233,7 +236,7 @@ public final class NewDirectory {
   /// attempt.
   private void make(Consumer<FileStorageEngine> content) {
     List<Path> missing = missing();
-    requireEmpty();
+    requireNoData();
     try (FileStorageEngine engine =
         FileStorageEngine.recover(directory, founding.owner(), options)) {
       content.accept(engine);
@@ -265,9 +268,9 @@ public final class NewDirectory {
     }
   }
 
-  /// Removes what was made. The directory was empty before, so its files are ours, unless another
-  /// process has taken it meanwhile. That process holds the lock, or it has finished and left an
-  /// identity; ours has none, because the identity is written last.
+  /// Removes what was made. The directory had no data files before, so they are ours, unless
+  /// another process has taken it meanwhile. That process holds the lock, or it has finished and
+  /// left an identity; ours has none, because the identity is written last.
   private void discard(List<Path> made, Throwable failure) {
     Disk disk = options.disk();
     try {
@@ -276,7 +279,7 @@ public final class NewDirectory {
         return;
       }
       try (Closeable unused = lock.get()) {
-        List<Path> files = disk.list(directory);
+        List<Path> files = disk.list(directory).stream().filter(DataFiles::includes).toList();
         if (files.contains(directory.resolve(IdentityFile.NAME))) {
           return;
         }
@@ -294,12 +297,13 @@ public final class NewDirectory {
     }
   }
 
-  private void requireEmpty() {
+  private void requireNoData() {
     Disk disk = options.disk();
     try {
       disk.createDirectory(directory);
       for (Path file : disk.list(directory)) {
-        if (!file.equals(directory.resolve(FileStorageEngine.LOCK))
+        if (DataFiles.includes(file)
+            && !file.equals(directory.resolve(FileStorageEngine.LOCK))
             && !PortableFiles.isBeingDeleted(file)) {
           throw new StorageException.NotEmpty(directory, file);
         }

@@ -220,13 +220,13 @@ class OfflineDirectoryTest {
   }
 
   @Test
-  void aDirectoryWithSomethingInItIsNotOverwritten() throws IOException {
+  void aDirectoryWithAFileOfANodeIsNotOverwritten() throws IOException {
     Files.createDirectories(made);
-    Files.writeString(made.resolve("notes.txt"), "mine");
+    Files.writeString(made.resolve("evidence.snap"), "mine");
 
     assertThatThrownBy(() -> NewDirectory.restore(OPTIONS, snapshotFile(), made, FOUNDING))
         .isInstanceOf(StorageException.NotEmpty.class)
-        .hasMessageContaining("it contains notes.txt");
+        .hasMessageContaining("it contains evidence.snap");
     assertThatThrownBy(() -> NewDirectory.recover(OPTIONS, old, made, FOUNDING))
         .isInstanceOf(StorageException.NotEmpty.class);
     Changes.open(old, OPTIONS).close();

@@ -25,7 +25,7 @@ public final class NewMemberOptions {
       names = "--dir",
       required = true,
       paramLabel = "DIR",
-      description = "The new data directory; must be empty or not exist.")
+      description = "The new data directory; must not contain the files of a node.")
   Path directory = Path.of("");
 
   @Option(names = "--node-id", paramLabel = "N", description = "The node's id. Default: 1.")

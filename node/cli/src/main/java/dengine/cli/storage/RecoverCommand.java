@@ -50,7 +50,7 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
       names = "--to",
       required = true,
       paramLabel = "DIR",
-      description = "The new data directory; must be empty or not exist.")
+      description = "The new data directory; must not contain the files of a node.")
   Path target = Path.of("");
 
   @Option(
