@@ -1,5 +1,9 @@
 package dengine.rocksdb;
 
+import java.nio.file.NoSuchFileException;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Objects;
+import dengine.engine.spi.StorageException;
 import dengine.engine.file.PortableFiles;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -53,6 +57,9 @@ final class Database {
   /// Receives a copy of every write; null if no conversion is running. Belongs to the writer.
   @Nullable Conversion conversion;
 
+  /// Identifies the directory, which RocksDB keeps open; null if files have no keys.
+  private final @Nullable Object directoryKey;
+
   private final DatabaseOptions options;
   private final List<ColumnFamilyHandle> handles = new ArrayList<>();
   private final WriteOptions writing;
@@ -82,6 +89,7 @@ final class Database {
       options.close();
       throw e;
     }
+    directoryKey = keyOf(path);
     options.limitCompactions();
     // RocksDB needs no log of its own: what a crash loses here, the engine applies again.
     // It must never wait inside a write either: one that waits there for a file is not woken
@@ -128,6 +136,20 @@ final class Database {
     } catch (RocksDBException e) {
       throw RocksErrors.of("opening the database", path, e);
     }
+  }
+
+  private static @Nullable Object keyOf(Path directory) {
+    try {
+      return Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  /// Whether the path still leads to this database. RocksDB creates and deletes files by their
+  /// paths, so it would corrupt a copy that was put in its place.
+  boolean isInPlace() {
+    return directoryKey == null || directoryKey.equals(keyOf(path));
   }
 
   /// The handle of a family. In [Layout#SINGLE], all are the default family.
@@ -240,6 +262,10 @@ final class Database {
   }
 
   private boolean flush(boolean wait) {
+    if (!isInPlace()) {
+      throw new StorageException.IoFailure(
+          "writing files", path, new IOException("the directory was deleted, moved or replaced"));
+    }
     try (FlushOptions how = new FlushOptions()) {
       db.flush(how.setWaitForFlush(wait).setAllowWriteStall(true), handles);
       return true;
@@ -293,6 +319,10 @@ final class Database {
   }
 
   private void close() {
+    boolean inPlace = isInPlace();
+    if (!inPlace) {
+      keepAllFiles();
+    }
     try {
       db.closeE(); // closes the handles too
     } catch (RocksDBException e) {
@@ -301,7 +331,7 @@ final class Database {
       writing.close();
       options.close();
     }
-    if (replaced) {
+    if (replaced && inPlace) {
       try {
         if (corrupt) {
           StateDirectory.keepAsCorrupt(path);
@@ -312,6 +342,15 @@ final class Database {
         // The next start tries again.
         LOGGER.log(Level.WARNING, "event=delete_failed database=" + path, e);
       }
+    }
+  }
+
+  /// When it closes, RocksDB deletes every table file in the directory that it does not need.
+  private void keepAllFiles() {
+    try {
+      db.disableFileDeletions();
+    } catch (RocksDBException e) {
+      LOGGER.log(Level.WARNING, "event=close_failed database=" + path, e);
     }
   }
 }

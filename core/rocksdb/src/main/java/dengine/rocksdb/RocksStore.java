@@ -713,7 +713,7 @@ public final class RocksStore implements KeyValueStore {
     reclaimer.close();
     upgrade.cancel();
     try {
-      if (failure == null) {
+      if (failure == null && last.isInPlace()) {
         last.flush();
       }
     } finally {

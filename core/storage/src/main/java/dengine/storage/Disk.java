@@ -74,6 +74,16 @@ public interface Disk {
     return false;
   }
 
+  /// A key that identifies the file that has this name now, such as its device and inode. It must
+  /// stay the same, and differ from that of any other file, while the file is open. A node uses it
+  /// to notice that its files were deleted or replaced, and asks for every write to the log.
+  ///
+  /// @return empty (the default) if files have no keys
+  /// @throws java.nio.file.NoSuchFileException if there is no such file. The default never throws
+  default Optional<Object> fileKey(Path file) throws IOException {
+    return Optional.empty();
+  }
+
   /// The block size in bytes. Writes should cover whole blocks where possible, because the
   /// operating system must read an uncached block from disk before it can write part of it.
   default int blockBytes() {

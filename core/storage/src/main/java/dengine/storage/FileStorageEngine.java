@@ -1,5 +1,6 @@
 package dengine.storage;
 
+import dengine.storage.file.GuardedDisk;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.MetaStore.Identity;
@@ -29,6 +30,9 @@ import java.util.Optional;
 /// One thread opens the directory and establishes its identity; [LogStore] says which threads use
 /// the log. Calling threads must not be interrupted: an interrupt during a call closes the file,
 /// which is fatal to the node.
+///
+/// If the directory is deleted, moved or replaced while it is open, the log fails, and nothing more
+/// is written to that path. This needs a disk that implements [Disk#fileKey].
 public final class FileStorageEngine implements StorageEngine {
 
   private static final System.Logger LOGGER = System.getLogger("dengine.storage");
@@ -87,47 +91,16 @@ public final class FileStorageEngine implements StorageEngine {
 
   /// The same as [#open] without a log line about what recovery cut.
   static FileStorageEngine recover(Path directory, Identity expected, StorageOptions options) {
-    Disk disk = options.disk();
-    rejectEtcd(disk, directory);
-    Closeable lock = lock(disk, directory);
+    rejectEtcd(options.disk(), directory);
+    Closeable lock = lock(options.disk(), directory);
     try {
-      List<Path> found = disk.list(directory);
-      // The owner is checked first: nothing may change in a directory of another node.
-      Optional<IdentityFile> identity =
-          found.contains(directory.resolve(IdentityFile.NAME))
-              ? Optional.of(ownIdentity(directory, expected, disk))
-              : Optional.empty();
-      List<Path> logFiles = logFiles(found);
-      if (identity.isEmpty()) {
-        DirectoryFence.rejectIfFenced(disk, directory, found);
-        rejectForeign(found, logFiles);
-        rejectUsedLog(directory, expected, options, logFiles);
-      }
-      BackgroundDeletion deletion = new BackgroundDeletion(directory, options);
-      FileSnapshotStore snapshots =
-          new FileSnapshotStore(directory, expected, options, deletion, found);
-      if (identity.isPresent()) {
-        requireLog(directory, logFiles);
-        rejectCorruptSnapshot(directory, expected, options, logFiles, snapshots);
-      }
-      deleteLeftovers(disk, found);
-      requireWritable(disk, directory);
-      if (identity.isEmpty() && !logFiles.isEmpty()) {
-        disk.delete(logFiles.getFirst());
-        disk.forceDirectory(directory);
-      }
-      List<Path> kept = identity.isPresent() ? logFiles : List.of();
-      SegmentedLogStore log = new SegmentedLogStore(directory, expected, options, deletion, kept);
-      try {
-        SnapshotCoverage.require(directory, log.recovered().log(), snapshots.list());
-        // Only now: after a failed start, the operator may put a missing manifest back.
-        snapshots.deleteUnusedParts(found);
-      } catch (StorageException e) {
-        log.close();
-        throw e;
-      }
-      FileMetaStore meta = new FileMetaStore(disk, directory, expected, identity, log);
-      return new FileStorageEngine(lock, meta, log, snapshots, deletion);
+      GuardedDisk guarded =
+          new GuardedDisk(
+              options.disk(),
+              directory,
+              directory.resolve(LOCK),
+              directory.resolve(IdentityFile.NAME));
+      return recoverLocked(directory, expected, options.withDisk(guarded), guarded, lock);
     } catch (IOException e) {
       release(lock);
       throw DiskErrors.of("opening the data directory", directory, 0, e);
@@ -135,6 +108,48 @@ public final class FileStorageEngine implements StorageEngine {
       release(lock);
       throw e;
     }
+  }
+
+  private static FileStorageEngine recoverLocked(
+      Path directory, Identity expected, StorageOptions options, GuardedDisk disk, Closeable lock)
+      throws IOException {
+    List<Path> found = disk.list(directory);
+    // The owner is checked first: nothing may change in a directory of another node.
+    Optional<IdentityFile> identity =
+        found.contains(directory.resolve(IdentityFile.NAME))
+            ? Optional.of(ownIdentity(directory, expected, disk))
+            : Optional.empty();
+    List<Path> logFiles = logFiles(found);
+    if (identity.isEmpty()) {
+      DirectoryFence.rejectIfFenced(disk, directory, found);
+      rejectForeign(found, logFiles);
+      rejectUsedLog(directory, expected, options, logFiles);
+    }
+    BackgroundDeletion deletion = new BackgroundDeletion(directory, options);
+    FileSnapshotStore snapshots =
+        new FileSnapshotStore(directory, expected, options, deletion, found);
+    if (identity.isPresent()) {
+      requireLog(directory, logFiles);
+      rejectCorruptSnapshot(directory, expected, options, logFiles, snapshots);
+    }
+    deleteLeftovers(disk, found);
+    requireWritable(disk, directory);
+    if (identity.isEmpty() && !logFiles.isEmpty()) {
+      disk.delete(logFiles.getFirst());
+      disk.forceDirectory(directory);
+    }
+    List<Path> kept = identity.isPresent() ? logFiles : List.of();
+    SegmentedLogStore log = new SegmentedLogStore(directory, expected, options, disk, deletion, kept);
+    try {
+      SnapshotCoverage.require(directory, log.recovered().log(), snapshots.list());
+      // Only now: after a failed start, the operator may put a missing manifest back.
+      snapshots.deleteUnusedParts(found);
+    } catch (StorageException e) {
+      log.close();
+      throw e;
+    }
+    FileMetaStore meta = new FileMetaStore(disk, directory, expected, identity, log);
+    return new FileStorageEngine(lock, meta, log, snapshots, deletion);
   }
 
   private static void requireWritable(Disk disk, Path directory) throws IOException {
@@ -259,10 +274,7 @@ public final class FileStorageEngine implements StorageEngine {
       if (isData
           && !SegmentFiles.isSpare(file)
           && (!logFiles.contains(file) || logFiles.size() > 1)) {
-        throw new StorageException.ForeignFormat(
-            file,
-            "unknown (there is no " + IdentityFile.NAME + " file in its directory)",
-            "only its own format");
+        throw withoutIdentity(file);
       }
     }
   }
@@ -308,10 +320,15 @@ public final class FileStorageEngine implements StorageEngine {
         return;
       }
     }
-    throw new StorageException.ForeignFormat(
-        logFiles.getFirst(),
-        "unknown (there is no " + IdentityFile.NAME + " file in its directory)",
-        "only its own format");
+    throw withoutIdentity(logFiles.getFirst());
+  }
+
+  private static StorageException withoutIdentity(Path file) {
+    return new StorageException.ForeignFormat(
+        file,
+        "cannot be used, because there is no IDENTITY file in its directory. If other software"
+            + " wrote it, choose another directory. If the directory was partly deleted, put the"
+            + " files back, or move the rest aside and replace this node with an empty one");
   }
 
   /// A node does not start if its newest snapshot is corrupt: the disk lost bytes that were synced,

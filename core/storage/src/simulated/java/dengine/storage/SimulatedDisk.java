@@ -5,6 +5,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -202,8 +203,9 @@ public final class SimulatedDisk implements Disk {
     names.put(file, content);
   }
 
-  /// Makes a file disappear.
+  /// Makes a file disappear, which may be a lock file. An open file stays usable.
   public void lose(Path file) {
+    locked.remove(file);
     names.lose(file);
   }
 
@@ -279,6 +281,15 @@ public final class SimulatedDisk implements Disk {
   @Override
   public boolean hasOneName(Path file) {
     return Collections.frequency(names.now.values(), names.now.get(file)) <= 1;
+  }
+
+  @Override
+  public Optional<Object> fileKey(Path file) throws IOException {
+    Object key = locked.contains(file) ? file : names.now.get(file);
+    if (key == null) {
+      throw new NoSuchFileException(file.toString());
+    }
+    return Optional.of(key);
   }
 
   @Override

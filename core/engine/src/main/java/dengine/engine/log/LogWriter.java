@@ -4,6 +4,7 @@ import dengine.engine.NodeException;
 import dengine.engine.NodeOptions;
 import dengine.engine.Persistence;
 import dengine.engine.event.EventQueue;
+import dengine.engine.file.WatchedFiles;
 import dengine.engine.latency.StageTimer;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.Clock;
@@ -54,6 +55,7 @@ public final class LogWriter {
   private boolean unsynced;
   private boolean failed;
   private long syncDue;
+  private long checkDue = Long.MIN_VALUE;
   private long lastSequence;
 
   public LogWriter(
@@ -153,6 +155,7 @@ public final class LogWriter {
       return Long.MAX_VALUE;
     }
     try {
+      checkFiles();
       for (Consumer<MetaStore> next = metaChanges.poll(); next != null; next = metaChanges.poll()) {
         Thread.interrupted(); // as in write()
         next.accept(meta);
@@ -175,7 +178,17 @@ public final class LogWriter {
       failWaiting(failure);
       loop.post(new Event.StorageFailed(failure), false);
     }
-    return unsynced && !failed ? syncDue : Long.MAX_VALUE;
+    return failed ? Long.MAX_VALUE : Math.min(checkDue, unsynced ? syncDue : Long.MAX_VALUE);
+  }
+
+  private void checkFiles() {
+    if (!(log instanceof WatchedFiles files)) {
+      checkDue = Long.MAX_VALUE;
+    } else if (clock.nanoTime() >= checkDue) {
+      Thread.interrupted(); // as in write()
+      files.checkFiles();
+      checkDue = clock.nanoTime() + WatchedFiles.INTERVAL.toNanos();
+    }
   }
 
   private void syncAndRunActions() {

@@ -334,7 +334,7 @@ public final class SnapshotTaker implements Applier.Progress {
     }
     countFromReceived();
     long now = node.clock().nanoTime();
-    long next = setThresholds(now);
+    long next = Math.min(setThresholds(now), node.unreadable().checkFiles(now));
     boolean due = isDue(now) || renewing || renewalRequested.get();
     boolean wanted = due && !unsupported && backoff.isOver(now);
     if (!requests.isEmpty() || (wanted && !mustWaitForTurn())) {

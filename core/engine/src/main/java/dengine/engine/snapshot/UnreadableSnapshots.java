@@ -1,17 +1,20 @@
 package dengine.engine.snapshot;
 
+import dengine.engine.file.WatchedFiles;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
+import dengine.engine.spi.StorageException;
 import dengine.raft.Position;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Tracks the snapshots that are corrupt or unreadable on disk. Thread-safe, except that only the
-/// snapshot worker may call [#readSuspected].
+/// snapshot worker may call [#readSuspected] and [#checkFiles].
 final class UnreadableSnapshots {
 
   private static final Logger LOG = System.getLogger(UnreadableSnapshots.class.getName());
@@ -24,6 +27,7 @@ final class UnreadableSnapshots {
 
   private volatile @Nullable Position suspected;
   private volatile Runnable wake = () -> {};
+  private long checkDue = Long.MIN_VALUE;
 
   UnreadableSnapshots(int node, SnapshotStore store) {
     this.node = node;
@@ -90,6 +94,24 @@ final class UnreadableSnapshots {
 
   boolean contains(Snapshot snapshot) {
     return contains(snapshot.point().position());
+  }
+
+  /// Notices that a file of the newest snapshot was deleted. Stopping the node would then lose its
+  /// last copy of the state, so the snapshot is written again. Returns the time of the next check.
+  long checkFiles(long now) {
+    if (!(store instanceof WatchedFiles files)) {
+      return Long.MAX_VALUE;
+    }
+    if (now >= checkDue) {
+      checkDue = now + WatchedFiles.INTERVAL.toNanos();
+      Optional<Snapshot> newest = store.latest().filter(it -> !contains(it));
+      try {
+        files.checkFiles();
+      } catch (StorageException missing) {
+        newest.ifPresent(it -> add(it.point().position(), missing));
+      }
+    }
+    return checkDue;
   }
 
   /// Verifies the suspected snapshot by reading all of it.

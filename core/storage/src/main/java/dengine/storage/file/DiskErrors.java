@@ -26,6 +26,9 @@ public final class DiskErrors {
   /// @param bytes that it would have written, 0 if none
   public static StorageException of(String what, Path where, long bytes, IOException cause) {
     String reason = String.valueOf(cause.getMessage());
+    if (cause instanceof GuardedDisk.DirectoryLost) {
+      return new StorageException.Inconsistent(reason);
+    }
     // The JDK has no type for a full disk; these are the English texts of ENOSPC, EDQUOT and
     // Windows' ERROR_DISK_FULL.
     if (reason.contains("No space left on device")

@@ -1,5 +1,6 @@
 package dengine.storage.log;
 
+import dengine.engine.file.WatchedFiles;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.StorageException;
@@ -11,6 +12,7 @@ import dengine.raft.RecoveredLog;
 import dengine.storage.CutTail;
 import dengine.storage.StorageOptions;
 import dengine.storage.file.BackgroundDeletion;
+import dengine.storage.file.GuardedDisk;
 import dengine.storage.log.LogIndex.Placed;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -26,12 +28,16 @@ import org.jspecify.annotations.Nullable;
 /// The log thread owns all fields but two: the [LogIndex], which other threads use for [#read], and
 /// the first failure, which they must see. That failure is final: after a failed write or sync the
 /// state on disk is unknown, and the kernel would report success for a second try (rule S1).
-public final class SegmentedLogStore implements LogStore {
+///
+/// A write or a sync succeeds only if its file is still in the directory afterwards, so nothing is
+/// acknowledged that went to a deleted file.
+public final class SegmentedLogStore implements LogStore, WatchedFiles {
 
   private static final int FIRST_BATCH_BYTES = 4 << 10;
 
   private final Identity owner;
   private final StorageOptions options;
+  private final GuardedDisk guard;
   private final SegmentFiles files;
   private final Optional<CutTail> cut;
   private final Recovered recovered;
@@ -54,6 +60,12 @@ public final class SegmentedLogStore implements LogStore {
   /// Up to where the file's blocks were written as a whole, and are in memory.
   private int completed;
 
+  /// The frame header with which the last write to the active file began, and its offset; 0 if
+  /// there was no write yet.
+  private final ByteBuffer lastHeader = ByteBuffer.allocate(FrameHeader.BYTES);
+
+  private int lastHeaderAt;
+
   private volatile @Nullable RuntimeException failure;
   private volatile boolean closed;
 
@@ -65,10 +77,12 @@ public final class SegmentedLogStore implements LogStore {
       Path directory,
       Identity owner,
       StorageOptions options,
+      GuardedDisk guard,
       BackgroundDeletion deletion,
       List<Path> paths) {
     this.owner = owner;
     this.options = options;
+    this.guard = guard;
     this.files = new SegmentFiles(directory, options, deletion);
     this.zeros = new byte[FrameHeader.BYTES + options.disk().blockBytes()];
     this.batch = batchOf(FIRST_BATCH_BYTES);
@@ -88,6 +102,7 @@ public final class SegmentedLogStore implements LogStore {
     this.writer = result.writer();
     this.cut = result.cut();
     this.recovered = result.recovered();
+    index.segments().forEach(segment -> guard.watch(segment.path()));
     activate(result.last(), result.end());
   }
 
@@ -113,10 +128,12 @@ public final class SegmentedLogStore implements LogStore {
   public void append(List<Persist> changes) {
     Segment segment = activeSegment();
     try {
+      requireLastWrite(segment);
       for (Persist change : changes) {
         segment = stage(change, segment);
       }
       flush(segment);
+      guard.check(segment.path()); // MemFirst acknowledges without a sync
       if (end > segment.header().capacity() / 2) {
         files.prepare(segment.header().number() + 1);
       }
@@ -132,6 +149,28 @@ public final class SegmentedLogStore implements LogStore {
       syncAndMark(segment);
     } catch (RuntimeException e) {
       throw poison(e);
+    }
+  }
+
+  @Override
+  public void checkFiles() {
+    Segment segment = activeSegment();
+    try {
+      guard.checkAll();
+      requireLastWrite(segment);
+    } catch (RuntimeException e) {
+      throw poison(e);
+    }
+  }
+
+  /// A copy that is written over the file, as `cp` does, leaves its key unchanged. Recovery would
+  /// never reach the frames that are appended after the gap.
+  private void requireLastWrite(Segment segment) {
+    if (lastHeaderAt > 0) {
+      segment.read(markBuffer.clear(), lastHeaderAt, 0);
+      if (!markBuffer.flip().equals(lastHeader)) {
+        throw guard.overwritten(segment.path());
+      }
     }
   }
 
@@ -270,6 +309,8 @@ public final class SegmentedLogStore implements LogStore {
     }
     int usable = batch.limit();
     completeBlock(segment);
+    lastHeader.put(0, batch, 0, FrameHeader.BYTES);
+    lastHeaderAt = written;
     segment.write(batch.flip(), written);
     index.publish(placed);
     placed.clear();
@@ -323,7 +364,9 @@ public final class SegmentedLogStore implements LogStore {
   }
 
   private void activate(Segment segment, int at) {
+    guard.watch(segment.path());
     active = segment;
+    lastHeaderAt = 0;
     end = at;
     written = at;
     synced = at;
@@ -333,6 +376,7 @@ public final class SegmentedLogStore implements LogStore {
   private void sync(Segment segment) {
     if (synced < end) {
       segment.force();
+      guard.check(segment.path());
       synced = end;
     }
   }

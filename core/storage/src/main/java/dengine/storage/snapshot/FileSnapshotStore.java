@@ -1,5 +1,6 @@
 package dengine.storage.snapshot;
 
+import dengine.engine.file.WatchedFiles;
 import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotParts;
@@ -31,7 +32,7 @@ import java.util.stream.Stream;
 /// Keeps the snapshots of a node in the data directory, each as one file or as a manifest with
 /// parts. Several threads use the store; the monitor guards its lists, and no state is read or
 /// written under it.
-public final class FileSnapshotStore implements SnapshotStore {
+public final class FileSnapshotStore implements SnapshotStore, WatchedFiles {
 
   private final Disk disk;
   private final Path directory;
@@ -152,6 +153,39 @@ public final class FileSnapshotStore implements SnapshotStore {
   @Override
   public List<Snapshot> list() {
     return listed;
+  }
+
+  @Override
+  public void checkFiles() {
+    publishing.lock();
+    try {
+      latest().ifPresent(newest -> requireFiles(newest.point().position()));
+    } finally {
+      publishing.unlock();
+    }
+  }
+
+  private void requireFiles(Position position) {
+    List<SnapshotPart> itsParts;
+    synchronized (this) {
+      itsParts = partsOnDisk.getOrDefault(position, List.of());
+    }
+    List<SnapshotPart> missing = itsParts.stream().filter(it -> isGone(parts.path(it))).toList();
+    missing.forEach(parts::markMissing);
+    if (!missing.isEmpty() || isGone(path(position))) {
+      Path file = missing.isEmpty() ? path(position) : parts.path(missing.getFirst());
+      throw new StorageException.Corrupt(
+          file, 0, "the file was deleted", "the node takes the snapshot again");
+    }
+  }
+
+  private boolean isGone(Path file) {
+    try {
+      var unused = disk.fileKey(file);
+      return false;
+    } catch (IOException e) {
+      return e instanceof NoSuchFileException; // the log reports what is wrong with the directory
+    }
   }
 
   @Override

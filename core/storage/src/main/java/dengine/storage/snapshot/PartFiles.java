@@ -115,6 +115,11 @@ final class PartFiles {
     }
   }
 
+  /// The file of a held part was deleted, so the next snapshot has to add it again.
+  synchronized void markMissing(SnapshotPart held) {
+    usage(held).exists = false;
+  }
+
   /// The size of all files.
   synchronized long bytes() {
     long bytes = 0;

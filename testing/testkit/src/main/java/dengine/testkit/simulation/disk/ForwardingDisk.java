@@ -47,6 +47,11 @@ abstract class ForwardingDisk implements Disk {
   }
 
   @Override
+  public Optional<Object> fileKey(Path file) throws IOException {
+    return inner.fileKey(file);
+  }
+
+  @Override
   public void delete(Path file) throws IOException {
     inner.delete(file);
   }
