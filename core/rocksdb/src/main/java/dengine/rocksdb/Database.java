@@ -1,15 +1,13 @@
 package dengine.rocksdb;
 
-import java.nio.file.NoSuchFileException;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.Objects;
-import dengine.engine.spi.StorageException;
 import dengine.engine.file.PortableFiles;
+import dengine.engine.spi.StorageException;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -66,6 +64,8 @@ final class Database {
   private final AtomicInteger holders = new AtomicInteger(1);
   private volatile boolean replaced;
   private volatile boolean corrupt;
+  private volatile boolean unwanted;
+  private volatile boolean placeholder;
 
   private Database(Path path, RocksOptions wanted, Layout layout, DiskSpace disk, boolean readOnly)
       throws RocksDBException {
@@ -184,6 +184,21 @@ final class Database {
   void releaseAndDelete() {
     replaced = true;
     release();
+  }
+
+  /// Like [#releaseAndDelete], but does not keep a corrupt database.
+  void releaseAndErase() {
+    unwanted = true;
+    releaseAndDelete();
+  }
+
+  /// Marks an empty database that takes the place of a discarded one. It must never be read.
+  void markPlaceholder() {
+    placeholder = true;
+  }
+
+  boolean isPlaceholder() {
+    return placeholder;
   }
 
   boolean isReplaced() {
@@ -320,8 +335,9 @@ final class Database {
 
   private void close() {
     boolean inPlace = isInPlace();
-    if (!inPlace) {
-      keepAllFiles();
+    if (!inPlace && Files.exists(path)) {
+      abandon();
+      return;
     }
     try {
       db.closeE(); // closes the handles too
@@ -333,7 +349,7 @@ final class Database {
     }
     if (replaced && inPlace) {
       try {
-        if (corrupt) {
+        if (corrupt && !unwanted) {
           StateDirectory.keepAsCorrupt(path);
         } else {
           PortableFiles.deleteTree(path);
@@ -345,12 +361,15 @@ final class Database {
     }
   }
 
-  /// When it closes, RocksDB deletes every table file in the directory that it does not need.
-  private void keepAllFiles() {
-    try {
-      db.disableFileDeletions();
-    } catch (RocksDBException e) {
-      LOGGER.log(Level.WARNING, "event=close_failed database=" + path, e);
-    }
+  /// Closing would corrupt the other database at this path: RocksDB deletes the table files that it
+  /// does not know, and replaces a manifest that does not have the expected size. So this database
+  /// only stops its background work, and keeps its memory until the process exits.
+  private void abandon() {
+    db.cancelAllBackgroundWork(true);
+    LOGGER.log(
+        Level.WARNING,
+        ("event=database-abandoned database=%s detail=\"another directory has taken its place;"
+                + " restart the process before you open that one\"")
+            .formatted(path));
   }
 }

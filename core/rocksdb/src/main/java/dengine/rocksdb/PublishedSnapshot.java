@@ -1,5 +1,6 @@
 package dengine.rocksdb;
 
+import dengine.api.ClusterUnavailableException;
 import dengine.engine.spi.StorageException;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -32,7 +33,15 @@ final class PublishedSnapshot {
 
   /// Runs a read, and reports its failure.
   <T> T read(Function<ReadSnapshot, T> read) {
-    ReadSnapshot snapshot = retain();
+    return readAndRelease(retain(), read);
+  }
+
+  /// Like [#read], but also works while the state is discarded. Only for sizes.
+  <T> T measure(Function<ReadSnapshot, T> read) {
+    return readAndRelease(retainAny(), read);
+  }
+
+  private <T> T readAndRelease(ReadSnapshot snapshot, Function<ReadSnapshot, T> read) {
     try {
       return read.apply(snapshot);
     } catch (StorageException unreadable) {
@@ -44,7 +53,19 @@ final class PublishedSnapshot {
   }
 
   /// The snapshot, held for the caller.
+  ///
+  /// @throws ClusterUnavailableException if the state is discarded
   ReadSnapshot retain() {
+    ReadSnapshot snapshot = retainAny();
+    if (snapshot.database.isPlaceholder()) {
+      snapshot.release();
+      throw new ClusterUnavailableException(
+          "this node has discarded its data to free disk space for a snapshot; use another node");
+    }
+    return snapshot;
+  }
+
+  private ReadSnapshot retainAny() {
     ReadSnapshot snapshot = retainIfOpen();
     if (snapshot == null) {
       throw closed.get();

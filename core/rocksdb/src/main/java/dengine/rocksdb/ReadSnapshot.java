@@ -4,6 +4,9 @@ import dengine.api.Bytes;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Page;
+import dengine.api.Values;
+import dengine.kv.Footprint;
+import dengine.kv.Limits;
 import dengine.kv.PageBuilder;
 import dengine.kv.RangeCollector;
 import dengine.kv.RecordVisitor;
@@ -16,6 +19,7 @@ import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.quota.Growth;
 import dengine.rocksdb.DeadlineIndex.Due;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -229,5 +233,29 @@ final class ReadSnapshot {
   /// Starts a recount of this snapshot.
   Recount recount() {
     return new Recount(database, snapshot);
+  }
+
+  Values findAll(List<Bytes> keys, Limits limits) {
+    List<Optional<KeyValue>> values = new ArrayList<>(keys.size());
+    long bytes = 0;
+    for (Bytes key : keys) {
+      Optional<KeyValue> found = find(key);
+      values.add(found);
+      if (found.isPresent()) {
+        bytes += key.length() + found.get().value().length();
+        limits.checkResponse(bytes, keys.size());
+      }
+    }
+    return new Values(applied.revision(), values);
+  }
+
+  Footprint footprint() {
+    return new Footprint(
+        applied.keys(),
+        applied.liveBytes(),
+        database.total("rocksdb.total-sst-files-size"),
+        database.total("rocksdb.size-all-mem-tables")
+            + database.total("rocksdb.estimate-table-readers-mem")
+            + database.property(Family.RECORDS, "rocksdb.block-cache-usage"));
   }
 }

@@ -37,14 +37,18 @@ final class Restorer {
   private final AppliedPosition origin;
   private final RocksChangeLog.Failures failures;
   private final BooleanSupplier cancelled;
+  private final Runnable discardOld;
 
   /// @param origin the owner, revision, term and time of the state; the totals are computed here
   /// @param cancelled if it becomes true, a [CancellationException] ends the work
+  /// @param discardOld deletes the current database; called whenever the disk is about to fill up
   Restorer(
       StoreFiles files,
       AppliedPosition origin,
       RocksChangeLog.Failures failures,
-      BooleanSupplier cancelled) {
+      BooleanSupplier cancelled,
+      Runnable discardOld) {
+    this.discardOld = discardOld;
     this.files = files;
     this.origin = origin;
     this.failures = failures;
@@ -89,7 +93,7 @@ final class Restorer {
         keys++;
         if (batch.bytes() >= BATCH_BYTES) {
           batch.write();
-          if (cancelled.getAsBoolean()) {
+          if (afterStep()) {
             throw new CancellationException("the store was closed");
           }
         }
@@ -111,6 +115,14 @@ final class Restorer {
     } catch (RocksDBException e) {
       throw RocksErrors.of("building a write batch from a snapshot", fresh.path, e);
     }
+  }
+
+  /// Frees space for the next step if necessary, and returns whether the work is cancelled.
+  private boolean afterStep() {
+    if (files.disk().isCritical()) {
+      discardOld.run();
+    }
+    return cancelled.getAsBoolean();
   }
 
   /// @return bytes of the key and the stored value
@@ -154,7 +166,7 @@ final class Restorer {
     Path path = files.createDirectory();
     PartsDirectory directory = new PartsDirectory(parts, path);
     try {
-      directory.fill(tables, cancelled);
+      directory.fill(tables, this::afterStep);
       AppliedPosition counted = recount(directory);
       return adopt(files.open(path, Layout.SPLIT), counted);
     } catch (StorageException failure) {

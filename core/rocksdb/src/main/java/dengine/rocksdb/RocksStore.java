@@ -35,7 +35,6 @@ import dengine.rocksdb.Restorer.Restored;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -66,7 +65,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// **Restoring** builds a new database alongside the old one. Meanwhile it needs disk space for
 /// both, and a second cache and write buffers. The new database replaces the old one once it is
-/// complete; after a crash at any point, one of the two is there.
+/// complete; after a crash at any point, one of the two is there. If the disk is about to fill up,
+/// the old one is deleted first, and reads are rejected until the new one is complete.
 ///
 /// **Ownership.** Each write also stores the node and data directory that it was made for, and the
 /// term and time of its entry. The engine uses these to detect a state that is ahead of its log
@@ -149,7 +149,7 @@ public final class RocksStore implements KeyValueStore {
     growth =
         new Growth(
             new RecordSizes(
-                key -> published.read(snapshot -> snapshot.existing(key)),
+                key -> published.measure(snapshot -> snapshot.existing(key)),
                 () -> leases,
                 () -> fullOfLeases() != null));
     reclaimer =
@@ -250,6 +250,25 @@ public final class RocksStore implements KeyValueStore {
           }
         });
     return true;
+  }
+
+  /// Frees the space of the state for a snapshot. Unlike [#discard], this keeps the revision, and
+  /// tells no watch: to them, the state changes only when the snapshot is restored.
+  private void discardFiles() {
+    if (published.peek().database.isCorrupt()) {
+      failure = null; // it concerned the database that is deleted now
+    }
+    writing(
+        old -> {
+          if (!old.isPlaceholder()) {
+            upgrade.cancel();
+            Database empty = files.switchToPlaceholder(wantedLayout());
+            database = empty;
+            published.set(new ReadSnapshot(empty, published.peek().applied, nextDue, leases));
+            old.releaseAndErase();
+          }
+          return old;
+        });
   }
 
   @Override
@@ -367,7 +386,7 @@ public final class RocksStore implements KeyValueStore {
     Capacity recent = quota.recent();
     return recent != null
         ? recent
-        : published.read(
+        : published.measure(
             snapshot ->
                 quota.capacity(() -> snapshot.applied.liveBytes() + history.chargedBytes()));
   }
@@ -408,7 +427,9 @@ public final class RocksStore implements KeyValueStore {
               leases.stored(),
               history.isDurable() ? history.current() : null,
               linksSnapshots,
-              failed -> reportIfCorrupt(snapshot.database, failed)));
+              failed -> reportIfCorrupt(snapshot.database, failed),
+              files.directory(),
+              this::discardFiles));
     } finally {
       writerLock.unlock();
     }
@@ -427,10 +448,10 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public Optional<Scrub> scrub() {
-    return published.read(
+    return published.measure(
         snapshot -> {
           Database source = snapshot.database;
-          return source.layout == Layout.SINGLE
+          return source.layout == Layout.SINGLE || source.isPlaceholder()
               ? Optional.empty()
               : Optional.of(
                   new StateScrub(
@@ -470,7 +491,9 @@ public final class RocksStore implements KeyValueStore {
       upgrade.cancel();
       AppliedPosition origin = new AppliedPosition(owner, index, term, time, 0, 0, 0);
       Restored restored =
-          source.restore(new Restorer(files, origin, this::reportIfCorrupt, () -> closing));
+          source.restore(
+              new Restorer(
+                  files, origin, this::reportIfCorrupt, () -> closing, this::discardFiles));
       failure = null; // it concerned the database that is replaced now
       writing(
           old -> {
@@ -526,17 +549,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public Footprint footprint() {
-    return published.read(
-        snapshot -> {
-          Database source = snapshot.database;
-          return new Footprint(
-              snapshot.applied.keys(),
-              snapshot.applied.liveBytes(),
-              source.total("rocksdb.total-sst-files-size"),
-              source.total("rocksdb.size-all-mem-tables")
-                  + source.total("rocksdb.estimate-table-readers-mem")
-                  + source.property(Family.RECORDS, "rocksdb.block-cache-usage"));
-        });
+    return published.measure(ReadSnapshot::footprint);
   }
 
   @Override
@@ -629,20 +642,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public Values getMany(List<Bytes> keys) {
-    return published.read(
-        snapshot -> {
-          List<Optional<KeyValue>> values = new ArrayList<>(keys.size());
-          long bytes = 0;
-          for (Bytes key : keys) {
-            Optional<KeyValue> found = snapshot.find(key);
-            values.add(found);
-            if (found.isPresent()) {
-              bytes += key.length() + found.get().value().length();
-              limits().checkResponse(bytes, keys.size());
-            }
-          }
-          return new Values(snapshot.applied.revision(), values);
-        });
+    return published.read(snapshot -> snapshot.findAll(keys, limits()));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dengine.rocksdb;
 
+import dengine.engine.file.DiscardableState;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.StateMachine;
@@ -19,7 +20,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A view of a [ReadSnapshot]. While it is open, files and memory keep what was replaced since.
-final class SnapshotView implements StateMachine.View {
+final class SnapshotView implements StateMachine.View, DiscardableState {
 
   private static final int OPEN = 0;
   private static final int WRITING = 1;
@@ -35,6 +36,8 @@ final class SnapshotView implements StateMachine.View {
   private final long historyBytes;
   private final boolean linksTables;
   private final Consumer<StorageException> onFailure;
+  private final StateDirectory directory;
+  private final Runnable discard;
 
   /// Null in [Layout#SINGLE].
   private final @Nullable FileCapture capture;
@@ -47,7 +50,11 @@ final class SnapshotView implements StateMachine.View {
       List<LeaseTable.Stored> leases,
       @Nullable History history,
       boolean linksTables,
-      Consumer<StorageException> onFailure) {
+      Consumer<StorageException> onFailure,
+      StateDirectory directory,
+      Runnable discard) {
+    this.directory = directory;
+    this.discard = discard;
     this.snapshot = snapshot;
     this.database = snapshot.database;
     this.portable =
@@ -66,17 +73,21 @@ final class SnapshotView implements StateMachine.View {
   /// @param snapshot the latest one
   /// @param history null if it is not durable
   /// @param linksTables false to copy the table files into snapshots
+  /// @param discard deletes the store's current database
   static SnapshotView open(
       ReadSnapshot snapshot,
       List<LeaseTable.Stored> leases,
       @Nullable History history,
       boolean linksTables,
-      Consumer<StorageException> onFailure) {
+      Consumer<StorageException> onFailure,
+      StateDirectory directory,
+      Runnable discard) {
     List<SnapshotView> views = snapshot.database.openViews;
     SnapshotView view;
     try {
       views.forEach(SnapshotView::beforeFlush);
-      view = new SnapshotView(snapshot, leases, history, linksTables, onFailure);
+      view =
+          new SnapshotView(snapshot, leases, history, linksTables, onFailure, directory, discard);
     } catch (RuntimeException e) {
       snapshot.release();
       throw e;
@@ -180,6 +191,16 @@ final class SnapshotView implements StateMachine.View {
   @Override
   public long minBytes(boolean asParts) {
     return asParts && capture != null ? 0 : snapshot.applied.liveBytes() + historyBytes / 2;
+  }
+
+  @Override
+  public long exclusiveBytes() {
+    return directory.exclusiveBytes();
+  }
+
+  @Override
+  public void discardState() {
+    discard.run();
   }
 
   private void write(Writing writing) throws IOException {

@@ -3,12 +3,14 @@ package dengine.rocksdb;
 import dengine.engine.file.PortableFiles;
 import dengine.engine.spi.DirectoryLock;
 import dengine.engine.spi.StorageException;
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +32,7 @@ final class StateDirectory implements AutoCloseable {
   private static final Pattern ANY_FORMAT = Pattern.compile("dengine-rocksdb [1-9][0-9]*");
   private static final String POINTER = "STATE";
   private static final String KEEP = "KEEP";
+  private static final String CORRUPT = "corrupt";
   private static final Pattern DATABASE = Pattern.compile("state-([1-9][0-9]{0,17})");
 
   private final Path directory;
@@ -135,11 +138,37 @@ final class StateDirectory implements AutoCloseable {
 
   /// Renames a closed database to `corrupt`, replacing any earlier one.
   static void keepAsCorrupt(Path database) throws IOException {
-    Path kept = database.resolveSibling("corrupt");
-    if (Files.exists(kept)) {
-      PortableFiles.deleteTree(kept);
-    }
+    Path kept = database.resolveSibling(CORRUPT);
+    deleteIfExists(kept);
     Files.move(database, kept);
+  }
+
+  /// Deletes the database that was kept as `corrupt`, if there is one.
+  void deleteCorrupt() throws IOException {
+    deleteIfExists(directory.resolve(CORRUPT));
+  }
+
+  private static void deleteIfExists(Path database) throws IOException {
+    if (Files.exists(database)) {
+      PortableFiles.deleteTree(database);
+    }
+  }
+
+  /// The size of the files in all databases that have no other hard link.
+  long exclusiveBytes() {
+    return exclusiveBytes(directory.toFile());
+  }
+
+  private static long exclusiveBytes(File file) {
+    File[] children = file.listFiles();
+    if (children != null) {
+      return Arrays.stream(children).mapToLong(StateDirectory::exclusiveBytes).sum();
+    }
+    try {
+      return Files.getAttribute(file.toPath(), "unix:nlink").equals(1) ? file.length() : 0;
+    } catch (IOException | UnsupportedOperationException e) {
+      return file.length(); // 0 if a compaction has deleted it; Windows does not count links
+    }
   }
 
   /// Lets another store use the directory.

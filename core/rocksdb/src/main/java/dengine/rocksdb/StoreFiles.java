@@ -111,6 +111,20 @@ record StoreFiles(RocksOptions options, DiskSpace disk, StateDirectory directory
     }
   }
 
+  /// Durably replaces the current database with a placeholder, which the caller holds, and deletes
+  /// the one that was kept as corrupt.
+  Database switchToPlaceholder(Layout layout) {
+    try {
+      directory.deleteCorrupt();
+      Database empty = create(layout);
+      empty.markPlaceholder();
+      makeCurrent(empty);
+      return empty;
+    } catch (IOException e) {
+      throw RocksErrors.of("discarding the state", options.directory(), e);
+    }
+  }
+
   Database open(Path path, Layout layout) {
     return Database.open(path, options, layout, disk);
   }

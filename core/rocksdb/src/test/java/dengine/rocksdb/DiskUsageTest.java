@@ -6,15 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
+import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyRange;
 import dengine.api.RangeQuery;
+import dengine.engine.file.DiscardableState;
 import dengine.engine.spi.StateMachine.View;
 import dengine.kv.Command;
 import dengine.kv.Snapshots;
 import dengine.kv.TestBatch;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -74,6 +78,54 @@ final class DiskUsageTest {
     assertThat(store.query(page).count()).isEqualTo(99);
     assertThat(store.query(page.at(pastRevision)).count()).isEqualTo(100);
     assertThatThrownBy(store::stateHash).hasMessageContaining("Corruption");
+  }
+
+  @Test
+  void aDiscardedStateFreesItsSpaceAndIsNotServed() throws IOException {
+    TestStores.fill(store, 20, 100_000);
+    store.defragment();
+    long revision = store.revision();
+    long hash = store.stateHash();
+    byte[] snapshot = Snapshots.take(store);
+    View view = store.view().orElseThrow();
+    view.close();
+    DiscardableState files = (DiscardableState) view;
+    assertThat(files.exclusiveBytes()).isGreaterThan(2_000_000);
+
+    files.discardState();
+
+    await().atMost(HANG).until(() -> files.exclusiveBytes() < MIB);
+    assertThatThrownBy(() -> store.get(TestStores.key(1)))
+        .isInstanceOf(ClusterUnavailableException.class);
+    assertThatThrownBy(store::view).isInstanceOf(ClusterUnavailableException.class);
+    assertThat(store.scrub()).isEmpty();
+    assertThat(store.capacity()).isNotNull();
+    assertThat(store.revision()).isEqualTo(revision);
+    store.restore(new ByteArrayInputStream(snapshot), revision, store.appliedTime());
+    assertThat(store.stateHash()).isEqualTo(hash);
+  }
+
+  @Test
+  void aRestoreThatRunsOutOfSpaceDeletesTheOldDatabaseFirst() throws IOException {
+    TestStores.fill(store, 30, 100_000);
+    long revision = store.revision();
+    long time = store.appliedTime();
+    long hash = store.stateHash();
+    byte[] snapshot = Snapshots.take(store);
+    Path old = TestStores.currentDatabase(directory.resolve("state"));
+    free.set(100L * MIB);
+    InputStream truncated = new ByteArrayInputStream(snapshot, 0, snapshot.length - 1000);
+
+    assertThatThrownBy(() -> store.restore(truncated, revision, time))
+        .isInstanceOf(IOException.class);
+
+    assertThatThrownBy(store::stateHash).isInstanceOf(ClusterUnavailableException.class);
+    store.close();
+    assertThat(old).doesNotExist();
+    open();
+    assertThat(store.revision()).isZero();
+    store.restore(new ByteArrayInputStream(snapshot), revision, time);
+    assertThat(store.stateHash()).isEqualTo(hash);
   }
 
   @Test

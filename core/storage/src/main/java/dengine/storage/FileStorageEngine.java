@@ -1,6 +1,5 @@
 package dengine.storage;
 
-import dengine.storage.file.GuardedDisk;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.MetaStore.Identity;
@@ -10,6 +9,7 @@ import dengine.engine.spi.StorageException;
 import dengine.raft.RecoveredLog;
 import dengine.storage.file.BackgroundDeletion;
 import dengine.storage.file.DiskErrors;
+import dengine.storage.file.GuardedDisk;
 import dengine.storage.log.ReadOnlyLog;
 import dengine.storage.log.SegmentFiles;
 import dengine.storage.log.SegmentedLogStore;
@@ -139,11 +139,16 @@ public final class FileStorageEngine implements StorageEngine {
       disk.forceDirectory(directory);
     }
     List<Path> kept = identity.isPresent() ? logFiles : List.of();
-    SegmentedLogStore log = new SegmentedLogStore(directory, expected, options, disk, deletion, kept);
+    SegmentedLogStore log =
+        new SegmentedLogStore(directory, expected, options, disk, deletion, kept);
     try {
-      SnapshotCoverage.require(directory, log.recovered().log(), snapshots.list());
+      SnapshotCoverage.require(directory, log.recovered().log(), snapshots);
       // Only now: after a failed start, the operator may put a missing manifest back.
       snapshots.deleteUnusedParts(found);
+      if (identity.isEmpty()) {
+        snapshots.forgetDiscard();
+      }
+      snapshots.finishDiscard();
     } catch (StorageException e) {
       log.close();
       throw e;

@@ -83,7 +83,7 @@ public final class OfflineDirectory implements AutoCloseable {
           && !SnapshotCoverage.isCovered(recovered, snapshots.list())) {
         throw snapshots.corruptSnapshots().getFirst().damage();
       }
-      SnapshotCoverage.require(directory, recovered, snapshots.list());
+      SnapshotCoverage.require(directory, recovered, snapshots);
     } catch (StorageException e) {
       log.close();
       throw e;
@@ -166,10 +166,12 @@ public final class OfflineDirectory implements AutoCloseable {
     }
   }
 
-  /// Rejects a quarantined directory, whose node has detected that its own data is wrong.
+  /// Rejects a quarantined directory, whose node has detected that its own data is wrong, and one
+  /// whose node has discarded its state.
   ///
   /// @throws StorageException.Inconsistent with the node's reason
   public void requireTrusted() {
+    requireState();
     QuarantineFile.read(disk, directory)
         .ifPresent(
             quarantine -> {
@@ -180,6 +182,16 @@ public final class OfflineDirectory implements AutoCloseable {
                           + " replace the node")
                       .formatted(directory, quarantine.reason(), QuarantineFile.NAME));
             });
+  }
+
+  private void requireState() {
+    if (!SnapshotCoverage.isCovered(log.recovered().log(), snapshots.list())) {
+      throw new StorageException.Inconsistent(
+          ("the node in %s has discarded its state to free space for the leader's snapshot, and"
+                  + " has not received that yet. Start it so that it catches up. To recover a"
+                  + " cluster, use another node or a backup")
+              .formatted(directory));
+    }
   }
 
   /// Checks that this directory can be fenced.
@@ -200,6 +212,7 @@ public final class OfflineDirectory implements AutoCloseable {
   ///
   /// @throws StorageException.Corrupt when some data exists only in a corrupt snapshot
   public Optional<SnapshotFile> newestIntact() {
+    requireState();
     RecoveredLog found = log.recovered().log();
     List<Snapshot> left = new ArrayList<>(snapshots.list());
     List<DamagedSnapshot> corrupt = new ArrayList<>(snapshots.corruptSnapshots());

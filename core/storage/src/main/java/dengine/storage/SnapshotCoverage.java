@@ -4,6 +4,7 @@ import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Position;
 import dengine.raft.RecoveredLog;
+import dengine.storage.snapshot.FileSnapshotStore;
 import dengine.storage.snapshot.SnapshotNames;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,12 +22,13 @@ final class SnapshotCoverage {
     return base == 0 || snapshots.stream().anyMatch(it -> it.point().position().index() >= base);
   }
 
-  /// Rejects a log whose missing entries are in no snapshot.
+  /// Rejects a log whose missing entries are in no snapshot, unless the node has discarded them.
   ///
   /// @throws StorageException.Corrupt naming the snapshot that should be there
-  static void require(Path directory, RecoveredLog log, List<Snapshot> snapshots) {
-    if (!isCovered(log, snapshots)) {
-      Position base = log.base();
+  static void require(Path directory, RecoveredLog log, FileSnapshotStore snapshots) {
+    Position base = log.base();
+    if (!isCovered(log, snapshots.list())
+        && snapshots.discarded().filter(it -> it.position().index() >= base.index()).isEmpty()) {
       throw new StorageException.Corrupt(
           directory.resolve(SnapshotNames.finished(base)),
           0,

@@ -4,6 +4,7 @@ import dengine.engine.NodeException;
 import dengine.engine.event.EventQueue;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.SerialExecutor;
+import dengine.engine.file.DiscardableState;
 import dengine.engine.latency.StageTimer;
 import dengine.engine.replica.Checkpoint;
 import dengine.engine.replica.EntryBatch;
@@ -28,6 +29,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
 
 /// Owns the state machine. Applies committed entries in order, then completes the calls that wait
@@ -314,6 +316,43 @@ public final class Applier {
     executor.submit(task, false);
   }
 
+  /// The position of the state. Only for callbacks that run on the apply thread.
+  public Optional<SnapshotPoint> point() {
+    return state.point();
+  }
+
+  /// Passes the disk space that [#discardState] would free to the callback, on the apply thread.
+  public void measureState(LongConsumer callback) {
+    executor.submit(
+        () -> callback.accept(stateFiles().map(DiscardableState::exclusiveBytes).orElse(0L)),
+        false);
+  }
+
+  /// Deletes the state machine's files, unless a snapshot has replaced the state at this index.
+  ///
+  /// @param done runs afterwards, on the apply thread
+  public void discardState(long index, Runnable done) {
+    Runnable task =
+        () -> {
+          if (paused && applied == index) {
+            stateFiles().ifPresent(DiscardableState::discardState);
+          }
+          done.run();
+        };
+    executor.submit(task, false);
+  }
+
+  private Optional<DiscardableState> stateFiles() {
+    if (stateMachine.pausesForSnapshot() || !(view() instanceof ViewResult.Taken taken)) {
+      return Optional.empty(); // such a machine copies its state in memory, or has none
+    }
+    taken.release();
+    return taken
+        .view()
+        .filter(DiscardableState.class::isInstance)
+        .map(DiscardableState.class::cast);
+  }
+
   /// Restores a snapshot that the core has not asked for.
   public void repair(SnapshotPoint point) {
     executor.submit(() -> restore(point), false);
@@ -554,6 +593,9 @@ public final class Applier {
     if (point.position().index() > applied) {
       Thread.interrupted(); // a callback may have left the flag set, and that would close the file
       try (SnapshotStore.Reading reading = snapshots.open(point.position())) {
+        if (SnapshotRestore.needsSpaceOfOlder(snapshots, reading)) {
+          SnapshotRestore.deleteOlder(snapshots, reading);
+        }
         SnapshotRestore.run(stateMachine, point, reading, () -> closing);
       } catch (Throwable failure) {
         broken = true;

@@ -4,6 +4,7 @@ import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageException;
 import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import java.io.FilterInputStream;
@@ -36,6 +37,29 @@ public final class SnapshotRestore {
       machine.restore(
           new AbortableInput(snapshot.stream(), cancelled), at.index(), at.term(), point.time());
     }
+  }
+
+  /// Whether there are older snapshots, and no space for a machine that restores this one into
+  /// files. The machine cannot free that space itself, because those snapshots link to its files.
+  public static boolean needsSpaceOfOlder(SnapshotStore store, SnapshotStore.Reading snapshot) {
+    try {
+      if (countFrom(store, snapshot) < store.list().size()) {
+        store.requireSpace(snapshot.snapshot().bytes());
+      }
+      return false;
+    } catch (StorageException.DiskFull full) {
+      return true;
+    }
+  }
+
+  /// Deletes the snapshots before this one, which must have been verified.
+  public static void deleteOlder(SnapshotStore store, SnapshotStore.Reading snapshot) {
+    store.retain(Math.max(1, countFrom(store, snapshot)));
+  }
+
+  private static int countFrom(SnapshotStore store, SnapshotStore.Reading snapshot) {
+    long index = snapshot.snapshot().point().position().index();
+    return (int) store.list().stream().filter(it -> it.point().position().index() >= index).count();
   }
 
   /// The parts, if the machine would take them as files. [#run] does not verify those.

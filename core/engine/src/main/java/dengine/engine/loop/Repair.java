@@ -1,11 +1,13 @@
 package dengine.engine.loop;
 
 import dengine.engine.apply.Applier;
+import dengine.engine.apply.StateDiscardedException;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.replica.Health;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
 import dengine.engine.snapshot.NodeSnapshots;
+import dengine.engine.snapshot.SnapshotTaker;
 import dengine.engine.spi.MetaStore.Quarantine;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Effect;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +34,10 @@ import org.jspecify.annotations.Nullable;
 /// The node stops applying, stores its quarantine, and saves its state as evidence. It then asks
 /// for a snapshot that is newer than anything it has applied, so that the snapshot supersedes all
 /// of its own. Its log, term and vote stay, so it keeps counting for the quorum.
+///
+/// A node whose disk is too small for two states takes the same path, if the [DiscardRule] permits
+/// it. It records that it has no state, deletes its snapshots, and then the state machine's files.
+/// After a crash at any step it starts without a state.
 final class Repair {
 
   /// The session of a snapshot that is offered for a repair. Those of the core start at 1.
@@ -55,6 +62,7 @@ final class Repair {
   private final PeerReports reports;
   private final Successors successors;
   private final boolean enabled;
+  private final DiscardRule discardRule;
 
   private volatile long trustedIndex;
   private long neededIndex;
@@ -62,6 +70,7 @@ final class Repair {
   private long repairedAt;
   private boolean inProgress;
   private boolean stopping;
+  private boolean freeingSpace;
   private long unsoundSeconds;
   private long helplessSeconds;
 
@@ -72,6 +81,9 @@ final class Repair {
   private CompletableFuture<?> snapshot = CompletableFuture.completedFuture(null);
 
   private long snapshotAt;
+
+  /// The time of the last [#tick].
+  private long tickedAt;
 
   private record Verification(long neededIndex, CompletableFuture<Void> result) {}
 
@@ -94,7 +106,10 @@ final class Repair {
     this.reports = reports;
     this.successors = successors;
     this.enabled = enabled;
+    this.tickedAt = now;
     this.snapshotAt = now - RETRY.toNanos();
+    this.discardRule = new DiscardRule(self, reports);
+    loop.components().snapshots().transfers().onNoSpace(it -> loop.run(() -> lacksSpace(it)));
   }
 
   /// The error of a node that must stay out of service.
@@ -138,11 +153,12 @@ final class Repair {
     return awaitSnapshot(stored.reason(), stored.index());
   }
 
-  /// Like [#resume], for a node whose own snapshot has turned out to be corrupt at startup.
+  /// Like [#resume], for a node whose snapshot is corrupt, or that has discarded its state.
   Runnable startWithoutState(Throwable cause) {
     corruption = cause;
     trustedIndex = Long.MAX_VALUE; // nothing wrong was served, so watches only need to wait
-    Runnable firstTurn = awaitSnapshot("its state is corrupt: " + cause.getMessage(), 0);
+    String prefix = isOnlyDiscarded() ? "" : "its state is corrupt: ";
+    Runnable firstTurn = awaitSnapshot(prefix + cause.getMessage(), 0);
     started(true);
     return firstTurn;
   }
@@ -200,10 +216,7 @@ final class Repair {
       loop.fail(cause);
       return;
     }
-    trustedIndex =
-        own.health().isSound() && !own.hasOpenDispute() && !own.origin().isDisputed()
-            ? Long.MAX_VALUE
-            : own.agreedIndex();
+    trustedIndex = lastCorrectIndex();
     leaveService(reason);
     loop.components()
         .applier()
@@ -216,6 +229,106 @@ final class Repair {
                         ? () -> request(index)
                         : () -> loop.fail(cause)));
     started(true);
+  }
+
+  private long lastCorrectIndex() {
+    return own.health().isSound() && !own.hasOpenDispute() && !own.origin().isDisputed()
+        ? Long.MAX_VALUE
+        : own.agreedIndex();
+  }
+
+  /// The offered snapshot does not fit on the disk. The leader repeats the offer.
+  private void lacksSpace(Effect.FetchSnapshot fetch) {
+    NodeSnapshots snapshots = loop.components().snapshots();
+    snapshots.newest().ifPresent(this::restoreIfNeeded); // it may have come before it was needed
+    SnapshotTaker taker = snapshots.taker();
+    if (freeingSpace || !taker.canDiscard() || !mayDiscard(fetch)) {
+      return;
+    }
+    freeingSpace = true;
+    loop.components()
+        .applier()
+        .measureState(
+            stateBytes ->
+                taker.needsDiscard(
+                    fetch.offer().bytes(),
+                    stateBytes,
+                    needed -> loop.run(() -> discardIf(needed && mayDiscard(fetch)))));
+  }
+
+  private boolean mayDiscard(Effect.FetchSnapshot fetch) {
+    SnapshotPoint offered = fetch.offer().point();
+    Applier applier = loop.components().applier();
+    RoleChange role = raft.roleChange();
+    boolean stateIsUseless =
+        applier.isPaused()
+            ? isNeeded(offered)
+            : own.health() != Health.QUARANTINED && offered.position().index() > raft.commit();
+    return stateIsUseless
+        && fetch.from() == role.leader()
+        && fetch.offer().term() == role.term()
+        && loop.components().snapshots().newestIndex() <= applier.applied()
+        && own.origin().yieldsTo(fetch.from())
+        && discardRule.permits(fetch.from(), offered.membership(), tickedAt);
+  }
+
+  private void discardIf(boolean needed) {
+    freeingSpace = needed;
+    if (!needed) {
+      return;
+    }
+    if (own.health() != Health.QUARANTINED) {
+      Throwable cause = new StateDiscardedException();
+      trustedIndex = lastCorrectIndex();
+      corruption = own.health() == Health.SUSPECT ? null : cause; // a wrong state stays wrong
+      leaveService(String.valueOf(cause.getMessage()));
+      started(true);
+    }
+    Applier applier = loop.components().applier();
+    applier.quarantine(
+        Math.max(0, neededIndex - 1),
+        (index, view) -> {
+          view.release();
+          loop.run(() -> request(index));
+          applier.point().ifPresentOrElse(this::discardFiles, this::endFreeingSpace);
+        });
+  }
+
+  /// Any thread. The point stands in for a snapshot at the next start, so the log is synced first.
+  private void discardFiles(SnapshotPoint applied) {
+    EventLoop.Components components = loop.components();
+    long index = applied.position().index();
+    Runnable done =
+        () -> {
+          LOG.log(
+              Logger.Level.WARNING,
+              "node=%d event=state-discarded index=%d detail=\"%s\""
+                  .formatted(self, index, "the leader's snapshot needs its disk space"));
+          endFreeingSpace();
+        };
+    Consumer<Boolean> discardState =
+        recorded -> {
+          if (recorded) {
+            components.applier().discardState(index, done);
+          } else {
+            endFreeingSpace();
+          }
+        };
+    components
+        .writer()
+        .onceSynced(
+            () -> components.snapshots().taker().discard(applied, discardState),
+            unused -> endFreeingSpace());
+  }
+
+  /// Any thread.
+  private void endFreeingSpace() {
+    loop.run(() -> freeingSpace = false);
+  }
+
+  /// Whether the node has no state although nothing was wrong with it.
+  private boolean isOnlyDiscarded() {
+    return corruption instanceof StateDiscardedException;
   }
 
   private void store(Optional<Quarantine> quarantine) {
@@ -325,6 +438,11 @@ final class Repair {
 
   /// A snapshot from a leader is durable here, whether it came for the repair or for the log.
   void fetched(SnapshotPoint point) {
+    discardRule.reset();
+    restoreIfNeeded(point);
+  }
+
+  private void restoreIfNeeded(SnapshotPoint point) {
     if (isNeeded(point)) {
       neededIndex = 0;
       loop.components().applier().repair(point);
@@ -335,9 +453,11 @@ final class Repair {
   /// its log may be the only one that can win an election.
   void restored(boolean hasDigest, long now) {
     neededIndex = 0;
+    if (!isOnlyDiscarded()) {
+      repairs++;
+      repairedAt = now;
+    }
     corruption = null;
-    repairs++;
-    repairedAt = now;
     own.restored(hasDigest);
     raft.setQuarantined(false);
     loop.components().snapshots().taker().keepOnlyNewest();
@@ -355,12 +475,13 @@ final class Repair {
 
   /// Keeps a repair from waiting silently or for the wrong leader. Called once a second.
   void tick(long now) {
+    tickedAt = now;
     loop.components().snapshots().taker().tolerateMismatch(own.isDigestFaulty(raft.membership()));
     unsoundSeconds = own.health().isSound() ? 0 : unsoundSeconds + 1;
     boolean hasHelp =
         reports.current(raft.roleChange().leader()).filter(it -> canHelp(it.health())).isPresent();
     helplessSeconds = corruption == null || hasHelp ? 0 : helplessSeconds + 1;
-    if (corruption != null && helplessSeconds == HELPLESS_SECONDS) {
+    if (corruption != null && !isOnlyDiscarded() && helplessSeconds == HELPLESS_SECONDS) {
       // Shared storage may have failed for all nodes at once, and a restart may cure that.
       loop.fail(corruption);
     }

@@ -2,6 +2,7 @@ package dengine.engine.recovery;
 
 import dengine.engine.Configuration;
 import dengine.engine.apply.AppliedState;
+import dengine.engine.file.DiscardableSnapshots;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore;
@@ -45,8 +46,12 @@ public record NodeRecovery(
   /// @throws StorageException if log, snapshots and state machine contradict each other
   public static NodeRecovery recover(NodeParts parts, boolean mayRepair) {
     StorageEngine storage = parts.storage();
+    Optional<SnapshotPoint> discarded =
+        storage.snapshots() instanceof DiscardableSnapshots store
+            ? store.discarded()
+            : Optional.empty();
     Optional<SnapshotPoint> newest =
-        storage.snapshots().latest().map(SnapshotStore.Snapshot::point);
+        discarded.or(() -> storage.snapshots().latest().map(SnapshotStore.Snapshot::point));
     LogStore.Recovered recovered = storage.log().recovered();
     requireNoGap(recovered.log().base(), newest);
     ClusterVersion version =
@@ -56,7 +61,10 @@ public record NodeRecovery(
     // The state machine comes first: if the snapshot cannot be read, the log must still be
     // untouched.
     boolean repairable = mayRepair && hasOtherVoters(parts, newest, recovered.memberships());
-    var state = StateMachineRecovery.recover(parts, newest, recovered.log(), repairable);
+    var state =
+        discarded.isPresent()
+            ? StateMachineRecovery.withoutState(parts, discarded.get(), recovered.log())
+            : StateMachineRecovery.recover(parts, newest, recovered.log(), repairable);
     DiskLog disk = recoverLog(storage.log(), recovered, newest);
     return assemble(parts, newest, disk, state);
   }

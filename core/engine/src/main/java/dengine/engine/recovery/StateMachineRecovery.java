@@ -2,6 +2,7 @@ package dengine.engine.recovery;
 
 import dengine.engine.Persistence;
 import dengine.engine.apply.SnapshotRestore;
+import dengine.engine.apply.StateDiscardedException;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageException;
@@ -69,12 +70,23 @@ final class StateMachineRecovery {
     boolean own =
         recovery.machine.belongsTo(parts.identity(), parts.storage().meta().incarnation());
     Optional<Mismatch> mismatch = recovery.mismatch(own, log);
-    mismatch.ifPresent(recovery::discard);
+    mismatch.ifPresent(it -> recovery.discard(it, newest));
     if (recovery.snapshotAt.index() > recovery.machine.appliedIndex()) {
       return new Result(
           recovery.snapshotAt.index(), recovery.restore(newest.orElseThrow(), repairable));
     }
     return new Result(recovery.machine.appliedIndex(), Optional.empty());
+  }
+
+  /// For a node that has discarded its state at this point. A crash may have left the machine's own
+  /// files, but the node still waits for a snapshot, because it has none to compact its log to or
+  /// to send to a peer.
+  static Result withoutState(NodeParts parts, SnapshotPoint point, RecoveredLog log) {
+    StateMachineRecovery recovery = new StateMachineRecovery(parts, Optional.of(point));
+    boolean own =
+        recovery.machine.belongsTo(parts.identity(), parts.storage().meta().incarnation());
+    recovery.mismatch(own, log).ifPresent(it -> recovery.discard(it, Optional.empty()));
+    return new Result(point.position().index(), Optional.of(new StateDiscardedException()));
   }
 
   private Optional<Mismatch> mismatch(boolean own, RecoveredLog log) {
@@ -116,7 +128,7 @@ final class StateMachineRecovery {
                 .formatted(machine.appliedIndex(), appliedTerm, appliedTime, term, time)));
   }
 
-  private void discard(Mismatch mismatch) {
+  private void discard(Mismatch mismatch, Optional<SnapshotPoint> replacement) {
     if (!mismatch.foreign && parts.options().persistence() instanceof Persistence.DiskFirst) {
       throw startupFailure(
           mismatch,
@@ -126,7 +138,7 @@ final class StateMachineRecovery {
               + " cause, such as a power failure while the node ran with MemFirst,");
     }
     // Before the state is discarded, the snapshot that replaces it must be readable.
-    newest.ifPresent(this::verify);
+    replacement.ifPresent(this::verify);
     if (!machine.discard()) {
       throw startupFailure(mismatch, "The state machine cannot discard its state automatically:");
     }
@@ -165,8 +177,13 @@ final class StateMachineRecovery {
   private Optional<Throwable> restore(SnapshotPoint point, boolean repairable) {
     try (SnapshotStore.Reading reading = parts.storage().snapshots().open(point.position())) {
       try {
-        if (SnapshotRestore.nativeParts(machine, reading).isPresent()) {
+        SnapshotStore store = parts.storage().snapshots();
+        boolean crowded = SnapshotRestore.needsSpaceOfOlder(store, reading);
+        if (crowded || SnapshotRestore.nativeParts(machine, reading).isPresent()) {
           reading.verify(() -> false);
+        }
+        if (crowded) {
+          SnapshotRestore.deleteOlder(store, reading);
         }
         SnapshotRestore.run(machine, point, reading, () -> false);
         return Optional.empty();

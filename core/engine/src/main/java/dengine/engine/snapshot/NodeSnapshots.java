@@ -17,6 +17,7 @@ import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
 import dengine.raft.Position;
 import dengine.raft.Refusal;
+import dengine.raft.SnapshotPoint;
 import java.util.Optional;
 
 /// Coordinates a node's snapshots: taking them, sending them to peers, receiving them, and reading
@@ -103,9 +104,13 @@ public final class NodeSnapshots {
     logBase = Math.max(logBase, base.index());
   }
 
+  public Optional<SnapshotPoint> newest() {
+    return store.latest().map(Snapshot::point);
+  }
+
   /// Index of the newest snapshot; 0 if there is none.
   public long newestIndex() {
-    return store.latest().map(newest -> newest.point().position().index()).orElse(0L);
+    return newest().map(point -> point.position().index()).orElse(0L);
   }
 
   /// How much the log may grow while its compaction waits for a peer that is receiving a snapshot.

@@ -12,6 +12,7 @@ import dengine.raft.Message;
 import dengine.raft.Position;
 import java.lang.System.Logger;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +72,7 @@ final class SnapshotReceiver {
 
   private volatile int lastSender;
   private volatile ObjLongConsumer<Integer> beforeDurable = (sender, index) -> {};
+  private volatile Consumer<Effect.FetchSnapshot> onNoSpace = unused -> {};
 
   SnapshotReceiver(SnapshotContext node, Transport transport) {
     this.node = node;
@@ -223,6 +225,7 @@ final class SnapshotReceiver {
       sendEnd(fetch.from(), offer, false, reason(failure));
       log(Logger.Level.WARNING, "snapshot-refused", fetch.from(), offer, reason(failure));
       node.loop().post(new Event.FetchFailed(offer.point().position()), false);
+      reportIfFull(fetch, failure);
       return;
     }
     if (file.received() > 0) {
@@ -307,6 +310,17 @@ final class SnapshotReceiver {
   private void abort(Incoming transfer, Throwable failure) {
     sendEnd(transfer.from, transfer.offer, false, reason(failure));
     giveUp(transfer, reason(failure));
+    reportIfFull(new Effect.FetchSnapshot(transfer.from, transfer.offer), failure);
+  }
+
+  void onNoSpace(Consumer<Effect.FetchSnapshot> listener) {
+    onNoSpace = listener;
+  }
+
+  private void reportIfFull(Effect.FetchSnapshot fetch, Throwable failure) {
+    if (failure instanceof StorageException.DiskFull) {
+      onNoSpace.accept(fetch);
+    }
   }
 
   private void giveUp(Incoming transfer, String why) {

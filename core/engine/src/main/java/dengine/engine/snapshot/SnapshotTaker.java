@@ -4,6 +4,7 @@ import dengine.engine.NodeException;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.apply.Applier;
+import dengine.engine.file.DiscardableSnapshots;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.replica.SnapshotTurn;
 import dengine.engine.snapshot.ThrottledOutputStream.Pace;
@@ -31,6 +32,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -271,6 +273,63 @@ public final class SnapshotTaker implements Applier.Progress {
     }
   }
 
+  /// Whether [#discard] is supported. Any thread.
+  public boolean canDiscard() {
+    return node.store() instanceof DiscardableSnapshots;
+  }
+
+  /// Finds out whether the node has to give up its state for a snapshot to fit. If deleting older
+  /// snapshots may be enough, it does that instead.
+  ///
+  /// @param stateBytes the space that the state machine would free
+  public void needsDiscard(long snapshotBytes, long stateBytes, Consumer<Boolean> result) {
+    freeSpace(
+        store -> {
+          boolean needed = store.fitsOnlyAfterDiscard(snapshotBytes, stateBytes);
+          if (needed && node.store().list().size() > 1) {
+            deleteOld(appliedIndex, 1);
+          }
+          return needed && store.fitsOnlyAfterDiscard(snapshotBytes, stateBytes);
+        },
+        result);
+  }
+
+  /// Deletes all snapshots, after the one that is being written. The applier must be paused.
+  ///
+  /// @param result is told whether the node has no state on disk now
+  public void discard(SnapshotPoint applied, Consumer<Boolean> result) {
+    freeSpace(
+        store -> {
+          scrubber.stop(); // it keeps files open
+          return store.discard(applied);
+        },
+        result);
+  }
+
+  /// A failure is only logged, because the leader's next offer starts another attempt.
+  private void freeSpace(Predicate<DiscardableSnapshots> step, Consumer<Boolean> result) {
+    tasks.add(
+        () -> {
+          boolean outcome = false;
+          try {
+            outcome =
+                !closing && node.store() instanceof DiscardableSnapshots store && step.test(store);
+          } catch (Throwable failure) {
+            LOG.log(
+                Logger.Level.WARNING,
+                () -> "node=" + node.id() + " event=discard-failed cause=\"" + failure + "\"");
+          }
+          result.accept(outcome);
+        });
+    worker.wake();
+  }
+
+  /// Whether a view was taken before its state was discarded.
+  private boolean isDiscarded(Position position) {
+    return node.store() instanceof DiscardableSnapshots store
+        && store.discarded().filter(it -> it.position().index() >= position.index()).isPresent();
+  }
+
   private void writeEvidence(Applier.ViewResult.Taken taken) throws IOException {
     Optional<SnapshotStore.Writing> file = taken.point().flatMap(node.store()::createEvidence);
     if (file.isPresent()) {
@@ -488,6 +547,10 @@ public final class SnapshotTaker implements Applier.Progress {
       reject("nothing has been applied yet that a snapshot could contain");
       return;
     }
+    if (isDiscarded(point.get().position())) {
+      reject("this node's state is being repaired");
+      return;
+    }
     Optional<Snapshot> newest = node.store().latest();
     if (newest.isPresent() && isCurrent(newest.get(), point.get().position())) {
       renewing = false;
@@ -525,10 +588,13 @@ public final class SnapshotTaker implements Applier.Progress {
   ///
   /// @param reached index that the state machine has reached at least
   private void deleteOld(long reached) {
+    deleteOld(reached, olderAreWrong ? 1 : cost.retainCount(node.options().retainCount()));
+  }
+
+  private void deleteOld(long reached, int count) {
     boolean installed =
         node.store().latest().filter(it -> it.point().position().index() <= reached).isPresent();
     if (installed) {
-      int count = olderAreWrong ? 1 : cost.retainCount(node.options().retainCount());
       node.store().retain(count);
       if (count == 1) {
         olderAreWrong = false;

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 
 /// Sends and receives snapshots, on a dedicated thread: neither the event loop nor the applier
@@ -69,6 +70,11 @@ public final class SnapshotTransfers {
   /// durable. It runs on the transfer thread, and fails the transfer if it throws.
   public void beforeDurable(ObjLongConsumer<Integer> listener) {
     receiver.beforeDurable(listener);
+  }
+
+  /// Sets the listener for offers that fail for lack of disk space. It runs on the transfer thread.
+  public void onNoSpace(Consumer<Effect.FetchSnapshot> listener) {
+    receiver.onNoSpace(listener);
   }
 
   /// Receives a snapshot from a peer. Called by the event loop only.

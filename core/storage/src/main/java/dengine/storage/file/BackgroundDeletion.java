@@ -87,8 +87,8 @@ public final class BackgroundDeletion {
     return Optional.of(retired(name));
   }
 
-  /// The size is only a metric: a file whose size cannot be read is deleted like any other.
-  private long size(Path file) {
+  /// The space that deleting a file frees, as an estimate; 0 if the file cannot be read.
+  public long size(Path file) {
     try (Disk.File opened = disk.openToRead(file)) {
       return opened.size();
     } catch (IOException unknown) {

@@ -1,5 +1,6 @@
 package dengine.storage.snapshot;
 
+import dengine.engine.file.DiscardableSnapshots;
 import dengine.engine.file.WatchedFiles;
 import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.SnapshotPart;
@@ -28,11 +29,12 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps the snapshots of a node in the data directory, each as one file or as a manifest with
 /// parts. Several threads use the store; the monitor guards its lists, and no state is read or
 /// written under it.
-public final class FileSnapshotStore implements SnapshotStore, WatchedFiles {
+public final class FileSnapshotStore implements SnapshotStore, WatchedFiles, DiscardableSnapshots {
 
   private final Disk disk;
   private final Path directory;
@@ -63,6 +65,9 @@ public final class FileSnapshotStore implements SnapshotStore, WatchedFiles {
   /// Deleted snapshots with open readers, and the renamed files that hold them.
   private final Map<Position, Path> deletedWithReaders = new HashMap<>();
 
+  /// What the file `NOSTATE` says, even if a newer snapshot has made it void.
+  private volatile @Nullable SnapshotPoint noState;
+
   /// Finds the snapshots in a directory. One with a corrupt header or footer, or a missing part, is
   /// not listed, and is deleted in its turn. The caller decides what it means if it is the newest.
   ///
@@ -92,6 +97,15 @@ public final class FileSnapshotStore implements SnapshotStore, WatchedFiles {
       }
     }
     listed = List.copyOf(finished.values());
+    if (existing.contains(noStatePath())) {
+      try (StoredSnapshot file = StoredSnapshot.open(disk, noStatePath())) {
+        noState = file.snapshot().point();
+      }
+    }
+  }
+
+  private Path noStatePath() {
+    return directory.resolve(SnapshotNames.NO_STATE);
   }
 
   /// The snapshots whose header or footer was corrupt when the directory was opened, newest first.
@@ -281,6 +295,9 @@ public final class FileSnapshotStore implements SnapshotStore, WatchedFiles {
     publishing.lock();
     try {
       deleteAllBut(count);
+      if (discarded().isEmpty()) {
+        forgetDiscard();
+      }
     } finally {
       publishing.unlock();
     }
@@ -300,11 +317,94 @@ public final class FileSnapshotStore implements SnapshotStore, WatchedFiles {
       }
       oldest = finished.firstKey();
     }
-    files = files.stream().filter(it -> isOlder(it, oldest)).toList();
+    deleteBefore(oldest, files);
+  }
+
+  private void deleteBefore(Position oldest, List<Path> newestFirst) {
+    List<Path> files = newestFirst.stream().filter(it -> isOlder(it, oldest)).toList();
     delete(files.reversed());
     if (!files.isEmpty()) { // only then are all earlier deletions known to be durable
       releasePartsBefore(oldest);
     }
+  }
+
+  @Override
+  public boolean fitsOnlyAfterDiscard(long snapshotBytes, long stateBytes) {
+    deletion.drain();
+    try {
+      long missing = snapshotBytes + reserve.reservedBytes() - disk.freeBytes(directory);
+      List<Path> files = disk.list(directory).stream().filter(SnapshotNames::holdsState).toList();
+      return missing > 0 && missing <= stateBytes + files.stream().mapToLong(deletion::size).sum();
+    } catch (IOException e) {
+      throw DiskErrors.of("checking free space", directory, 0, e);
+    }
+  }
+
+  @Override
+  public boolean discard(SnapshotPoint applied) {
+    publishing.lock();
+    try {
+      if (hasNewerThan(applied)) {
+        return false;
+      }
+      if (!applied.equals(noState)) {
+        recordNoState(applied);
+      }
+      finishDiscard();
+    } finally {
+      publishing.unlock();
+    }
+    deletion.drain();
+    return true;
+  }
+
+  /// The file is tiny and frees much, so it may use the reserve.
+  private void recordNoState(SnapshotPoint applied) {
+    try (Writing writing =
+        new SnapshotWriter(
+            disk,
+            directory.resolve(SnapshotNames.writing(applied.position())),
+            new SnapshotHeader(owner.clusterId(), applied, options.wallClock().millis()),
+            FreeSpaceReserve.none(disk, directory),
+            false,
+            (written, snapshot) -> {
+              rename(written, noStatePath());
+              return snapshot;
+            })) {
+      noState = writing.finish().point();
+    }
+  }
+
+  /// Deletes the snapshots of a discarded state. A crash may have left some of them.
+  public void finishDiscard() {
+    Optional<SnapshotPoint> point = discarded();
+    if (point.isPresent()) {
+      synchronized (this) {
+        finished.clear();
+        listed = List.of();
+      }
+      deleteBefore(
+          new Position(point.get().position().index() + 1, 1),
+          SnapshotNames.newestFirst(DiskErrors.listOrThrow(disk, directory)));
+    }
+  }
+
+  /// Deletes the record of a discard. It is void, so it does no harm if a crash brings it back.
+  public void forgetDiscard() {
+    if (noState != null) {
+      DiskErrors.deleteAfter(disk, noStatePath());
+      noState = null;
+    }
+  }
+
+  @Override
+  public Optional<SnapshotPoint> discarded() {
+    return Optional.ofNullable(noState).filter(point -> !hasNewerThan(point));
+  }
+
+  private boolean hasNewerThan(SnapshotPoint point) {
+    long index = point.position().index();
+    return latest().filter(it -> it.point().position().index() > index).isPresent();
   }
 
   private void releasePartsBefore(Position oldest) {

@@ -12,6 +12,11 @@ import java.nio.file.Path;
 /// @param reservedBytes the space to keep free
 public record FreeSpaceReserve(Disk disk, Path directory, long reservedBytes) {
 
+  /// Permits every write, which then fails only if the disk is really full.
+  static FreeSpaceReserve none(Disk disk, Path directory) {
+    return new FreeSpaceReserve(disk, directory, Long.MIN_VALUE);
+  }
+
   /// Checks that a write leaves the reserve free.
   ///
   /// @param file the file to be written

@@ -32,6 +32,9 @@ public final class SnapshotNames {
   /// The copy of a state that was found to be wrong. It has the format of a snapshot.
   static final String EVIDENCE = "evidence.snap";
 
+  /// Exists while the node has no state. It has the format of a snapshot with empty contents.
+  static final String NO_STATE = "NOSTATE";
+
   private SnapshotNames() {}
 
   /// The name of a finished snapshot.
@@ -95,6 +98,14 @@ public final class SnapshotNames {
 
   public static boolean isPartial(Path file) {
     return PARTIAL.matcher(name(file)).matches();
+  }
+
+  /// Whether this file holds a state or a part of one, finished or not.
+  static boolean holdsState(Path file) {
+    return position(file).isPresent()
+        || isPart(file)
+        || isPartial(file)
+        || name(file).equals(EVIDENCE);
   }
 
   /// The finished snapshots among these files, newest first.

@@ -6,6 +6,7 @@ import dengine.engine.NodeOptions;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.SnapshotStore;
 import dengine.raft.Membership;
+import dengine.testkit.simulation.disk.ExpectedSnapshots;
 import dengine.testkit.simulation.machine.NodeProcess;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
@@ -21,7 +22,8 @@ import java.util.random.RandomGenerator;
 /// its store at some restarts. The simulator compares the states at every index.
 final class TableWorkload implements SystemUnderTest.Workload {
 
-  private record Running(Node node, TableMachine machine) implements SystemUnderTest.RunningNode {
+  private record Running(Node node, TableMachine machine, boolean halfFull)
+      implements SystemUnderTest.RunningNode {
     @Override
     public long position() {
       return machine.index;
@@ -30,6 +32,11 @@ final class TableWorkload implements SystemUnderTest.Workload {
     @Override
     public long digest() {
       return machine.hash();
+    }
+
+    @Override
+    public boolean mayDiverge() {
+      return halfFull; // a node without a state raises the same alarm
     }
   }
 
@@ -42,10 +49,17 @@ final class TableWorkload implements SystemUnderTest.Workload {
   private final SimulatedCluster cluster;
   private final RandomGenerator random;
   private final RunParameters parameters;
+  private final boolean halfFull;
   private boolean writing = true;
   private long successes;
 
   TableWorkload(SimulatedCluster cluster) {
+    this(cluster, false);
+  }
+
+  /// @param halfFull whether a node has to discard its state before it can receive a snapshot
+  TableWorkload(SimulatedCluster cluster, boolean halfFull) {
+    this.halfFull = halfFull;
     this.cluster = cluster;
     this.random = cluster.random();
     this.parameters = cluster.parameters();
@@ -53,6 +67,11 @@ final class TableWorkload implements SystemUnderTest.Workload {
 
   @Override
   public SystemUnderTest.RunningNode start(SystemUnderTest.Parts parts) {
+    if (halfFull) {
+      ExpectedSnapshots snapshots = (ExpectedSnapshots) parts.storage().snapshots();
+      snapshots.makeHalfFull();
+      cluster.coverage().hitIf(snapshots.discarded().isPresent(), "started after a discard");
+    }
     boolean hasTables =
         parts.id() != PORTABLE_NODE && (parts.id() != CHANGING_NODE || random.nextInt(4) > 0);
     TableMachine machine =
@@ -85,7 +104,7 @@ final class TableWorkload implements SystemUnderTest.Workload {
                     .withSnapshots(parameters.snapshots())
                     .withPersistence(parameters.persistence()))
             .start();
-    return new Running(node, machine);
+    return new Running(node, machine, halfFull);
   }
 
   private static boolean hasParts(SnapshotStore store) {

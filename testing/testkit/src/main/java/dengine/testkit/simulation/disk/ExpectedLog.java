@@ -70,6 +70,7 @@ public final class ExpectedLog extends ForwardingStorage {
                 snapshots
                     .latest()
                     .map(SnapshotStore.Snapshot::point)
+                    .or(snapshots::discarded)
                     .filter(it -> it.membershipIndex() > 0 || !it.membership().namesNoDisk())
                     .map(SnapshotPoint::membership))
         .or(() -> meta().founders());
@@ -80,6 +81,7 @@ public final class ExpectedLog extends ForwardingStorage {
     List<Membership> all = new ArrayList<>();
     current.memberships().forEach(entry -> all.add(Membership.decode(entry.payload())));
     snapshots.list().forEach(snapshot -> all.add(snapshot.point().membership()));
+    snapshots.discarded().ifPresent(point -> all.add(point.membership()));
     meta().founders().ifPresent(all::add);
     return all;
   }

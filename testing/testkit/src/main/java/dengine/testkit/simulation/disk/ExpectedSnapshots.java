@@ -1,5 +1,6 @@
 package dengine.testkit.simulation.disk;
 
+import dengine.engine.file.DiscardableSnapshots;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
@@ -9,6 +10,7 @@ import dengine.raft.SnapshotPoint;
 import dengine.testkit.simulation.Violation;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -20,7 +22,7 @@ import java.util.function.UnaryOperator;
 
 /// Records a node's snapshots, for comparison with those recovered after a crash. A finished
 /// snapshot must exist unless newer ones replaced it, and no unknown snapshot may appear.
-public final class ExpectedSnapshots implements SnapshotStore {
+public final class ExpectedSnapshots implements SnapshotStore, DiscardableSnapshots {
 
   private final SnapshotStore inner;
 
@@ -39,6 +41,9 @@ public final class ExpectedSnapshots implements SnapshotStore {
   /// Whether the latest transfer has no manifest on disk. The store then keeps the parts of the one
   /// before it.
   private boolean awaitsManifest;
+
+  /// Whether the disk has no space for a peer's snapshot next to the node's own.
+  private boolean halfFull;
 
   private Consumer<String> marks = unused -> {};
   private Consumer<Snapshot> finished = unused -> {};
@@ -64,6 +69,30 @@ public final class ExpectedSnapshots implements SnapshotStore {
   /// Sets the receiver of coverage marks.
   public void whenMarked(Consumer<String> callback) {
     marks = callback;
+  }
+
+  /// Leaves no space for a peer's snapshot until the node has discarded its own. Without this, a
+  /// simulated node never discards its state, because a full disk is full for other reasons.
+  public void makeHalfFull() {
+    halfFull = true;
+  }
+
+  @Override
+  public boolean fitsOnlyAfterDiscard(long snapshotBytes, long stateBytes) {
+    return halfFull && !list().isEmpty();
+  }
+
+  @Override
+  public boolean discard(SnapshotPoint applied) {
+    kept.removeIf(it -> it.point().position().index() <= applied.position().index());
+    boolean done = ((DiscardableSnapshots) inner).discard(applied);
+    marks.accept(done ? "snapshots discarded" : "discard overtaken by a snapshot");
+    return done;
+  }
+
+  @Override
+  public Optional<SnapshotPoint> discarded() {
+    return inner instanceof DiscardableSnapshots store ? store.discarded() : Optional.empty();
   }
 
   /// Whether a snapshot is open. It keeps its parts even after it has been deleted.
@@ -175,6 +204,10 @@ public final class ExpectedSnapshots implements SnapshotStore {
 
   @Override
   public Receiving receive(Snapshot wanted) {
+    if (fitsOnlyAfterDiscard(wanted.bytes(), 0)) {
+      throw new StorageException.DiskFull(
+          Path.of("snapshot"), wanted.bytes(), new IOException("the disk is half full"));
+    }
     awaitsManifest = true;
     Receiving receiving = inner.receive(wanted);
     begun.accept(receiving.received());
