@@ -1142,6 +1142,8 @@
                   <silent>true</silent>
                   <artifactItems>
                     <item><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.oldest}</version></item>
+                    <!-- Gson is a named module, so it does not see its annotations on the class path. -->
+                    <item><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>${errorprone.version}</version></item>
                     <item><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${protobuf.oldest}</version></item>
                     <item><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId><version>${protobuf.oldest}</version></item>
                     <item><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId><version>${grpc.oldest}</version></item>
