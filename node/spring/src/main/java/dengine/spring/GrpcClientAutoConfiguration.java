@@ -77,6 +77,14 @@ final class GrpcClientAutoConfiguration {
     boolean apply =
         endpoints.equals(Address.split(String.join(",", properties.endpoints())))
             && properties.tls().files().isEmpty();
+    if (!apply && properties.tls().files().isEmpty() && tls(variables).authority() != null) {
+      System.getLogger(GrpcClientAutoConfiguration.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "event=variable-ignored variable=DENGINE_TLS_CA detail=\"it applies only to"
+                  + " DENGINE_ENDPOINTS, so this client connects without TLS; set"
+                  + " dengine.tls.authority\"");
+    }
     return apply ? variables : new Variables(Map.of());
   }
 

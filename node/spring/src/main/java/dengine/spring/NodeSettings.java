@@ -36,8 +36,6 @@ import org.springframework.core.env.Environment;
 /// settings are built twice.
 final class NodeSettings {
 
-  private static final System.Logger LOG = System.getLogger(NodeSettings.class.getName());
-
   static final String DIRECTORY = "cluster.db_root_dir";
   static final String LISTEN_ADDRESS = "cluster.listen_address";
   static final String PATTERN = "cluster.member_pattern";
@@ -95,6 +93,9 @@ final class NodeSettings {
             embedded.temporary() ? new Variables(Map.of()) : Variables.of(environment));
     String named = embedded.configFile();
     this.file = named == null ? outside.file().orElse(null) : new NamedFile(CONFIG_FILE, named);
+    if (file == null) {
+      outside.warnAboutIgnoredFile();
+    }
     this.variables = outside.settings(named == null);
     variables.put("HOSTNAME", environment.getProperty("HOSTNAME", ""));
     this.forReplica = forReplica;
@@ -112,6 +113,9 @@ final class NodeSettings {
     all.tls().files().ifPresent(this::addTls);
     // The HTTP port must not be compared with a listen address that is not final.
     ServerConfig first = build(builder().set(HTTP_ADDRESS, ANY_PORT));
+    if (named != null && !given.containsKey(DIRECTORY)) {
+      outside.addDirectoryUnlessUsed(first.dataDir(), variables);
+    }
     chooseAddress(first);
     requireTls(first);
     if (isDefault(first, "storage.history.enable")) {
@@ -182,15 +186,6 @@ final class NodeSettings {
   }
 
   private void addDirectory(@Nullable Path directory, NodeVariables outside) {
-    if (embedded.configFile() != null && outside.directory().isPresent()) {
-      // Earlier releases ignored the variable, so such a node has its data where the file says.
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "event=variable-ignored variable={0} detail=\"with {1}, set {2}directory instead\"",
-          outside.directory().get(),
-          CONFIG_FILE,
-          PREFIX);
-    }
     if (directory != null) {
       String path = directory.toString();
       // A setting is stripped, but a property with a trailing blank names another directory.

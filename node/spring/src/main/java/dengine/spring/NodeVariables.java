@@ -1,13 +1,19 @@
 package dengine.spring;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dengine.api.Client;
 import dengine.server.config.ServerConfig;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
@@ -17,6 +23,11 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /// The environment variables that configure a node, as they do for a server.
 record NodeVariables(Variables variables) {
+
+  private static final System.Logger LOG = System.getLogger(NodeSettings.class.getName());
+
+  private static final Pattern NODE_SETTING =
+      Pattern.compile("\\b(db_root_dir|initial_cluster|member_pattern)[ \\t]*=");
 
   private static final List<String> DIRECTORY =
       List.of("DENGINE__CLUSTER__DB_ROOT_DIR", "RAFT__CLUSTER__DB_ROOT_DIR");
@@ -50,15 +61,54 @@ record NodeVariables(Variables variables) {
     return settings;
   }
 
+  /// Lets a variable override the data directory of the file in `config-file`. Releases up to 0.4.0
+  /// ignored that variable, so a node that has data where the file says keeps using it.
+  void addDirectoryUnlessUsed(Path fromFile, Map<String, String> settings) {
+    String[] contents = fromFile.toFile().list((parent, name) -> !name.equals("lost+found"));
+    if (contents == null || contents.length == 0) {
+      settings.putAll(settings(true));
+    } else if (directory().isPresent()) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=variable-ignored variable={0} detail=\"the node already has data in {1}; to use"
+              + " another directory, stop the node and move the data there\"",
+          directory().get(),
+          fromFile);
+    }
+  }
+
+  /// Warns if `CONFIG_PATH` looks like a node's file that was not mounted.
+  void warnAboutIgnoredFile() {
+    Optional<NamedFile> ignored = file("CONFIG_PATH").filter(named -> file().isEmpty());
+    if (ignored.isPresent() && ignored.get().path().endsWith(".toml")) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=variable-ignored variable=CONFIG_PATH detail=\"{0} is missing or has none of the"
+              + " settings of a node; if it is meant for the node, use DENGINE_CONFIG\"",
+          ignored.get().path());
+    }
+  }
+
   private Optional<NamedFile> file(String variable) {
     return variables.get(variable).map(path -> new NamedFile(variable, path));
   }
 
+  /// A node's file with a syntax error counts too, so that the error is reported.
   private static boolean hasSettings(NamedFile file) {
     try {
-      return ServerConfig.isConfigFile(Path.of(file.path()));
-    } catch (InvalidPathException notAPath) {
+      Path path = Path.of(file.path());
+      return ServerConfig.isConfigFile(path) || mentionsNodeSetting(path);
+    } catch (InvalidPathException | IOException notAFile) {
       return false;
+    }
+  }
+
+  private static boolean mentionsNodeSetting(Path file) throws IOException {
+    if (!Files.isRegularFile(file)) {
+      return false;
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      return NODE_SETTING.matcher(new String(in.readNBytes(1 << 20), UTF_8)).find();
     }
   }
 

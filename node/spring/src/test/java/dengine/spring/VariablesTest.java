@@ -138,15 +138,31 @@ class VariablesTest {
   }
 
   @Test
-  void noVariableMovesTheDataOfAFileInAProperty() throws IOException {
-    with(Map.of(
-            "DENGINE_CONFIG", files.resolve("missing.toml").toString(),
-            "DENGINE__CLUSTER__DB_ROOT_DIR", files.resolve("variable").toString()))
-        .withPropertyValues("dengine.embedded.config-file=" + settings(""))
-        .run(
-            context ->
-                assertThat(context.getBean(EmbeddedNode.class).config().dataDir())
-                    .isEqualTo(files.resolve("data")));
+  void aVariableOverridesTheDirectoryOfAFileInAPropertyUnlessThatHasData() throws IOException {
+    String property = "dengine.embedded.config-file=" + settings("");
+    var application =
+        with(Map.of(
+                "DENGINE_CONFIG", files.resolve("missing.toml").toString(),
+                "DENGINE__CLUSTER__DB_ROOT_DIR", files.resolve("variable").toString()))
+            .withPropertyValues(property);
+    application.run(
+        context ->
+            assertThat(context.getBean(EmbeddedNode.class).config().dataDir())
+                .isEqualTo(files.resolve("variable")));
+
+    with(Map.of())
+        .withPropertyValues(property)
+        .run(context -> context.getBean(Client.class).put("earlier", "release"));
+
+    application.run(
+        context -> assertThat(context.getBean(Client.class).get("earlier")).isPresent());
+  }
+
+  @Test
+  void aSyntaxErrorInTheFileInConfigPathIsReported() throws IOException {
+    with(Map.of("CONFIG_PATH", settings("initial_cluster = 1=a:1,2=b:1").toString()))
+        .withPropertyValues("dengine.embedded.directory=" + files.resolve("property"))
+        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("dengine.toml"));
   }
 
   @Test
