@@ -191,6 +191,12 @@ applications() {
   testing/deployments/check-applications "$java21"
 }
 
+# linkage:KIND: the built jars beside the dependency versions that an application may choose, or packed into a single jar.
+linkage() {
+  [ "$1" != single-jar ] || provide_gradle
+  testing/linkage/check "$1"
+}
+
 # A signed release in a local repository, and the examples built against it with Maven and Gradle.
 publication() {
   provide_gradle
