@@ -9,6 +9,7 @@ module dengine.engine {
 
   exports dengine.engine;
   exports dengine.engine.file;
+  exports dengine.engine.identity;
   exports dengine.engine.latency;
   exports dengine.engine.memory;
   exports dengine.engine.replica to

@@ -3,6 +3,7 @@ package dengine.engine;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.PendingMembershipChange;
+import dengine.engine.identity.PeerGate;
 import dengine.engine.latency.WriteStages;
 import dengine.engine.log.LogWriter;
 import dengine.engine.loop.EventLoop;
@@ -185,6 +186,15 @@ public final class Node implements AutoCloseable {
   /// This node's cluster id and node id.
   public MetaStore.Identity identity() {
     return identity;
+  }
+
+  /// Knows the cluster's identity, and which connections of peers are being rejected.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public PeerGate gate() {
+    return loop.components().gate();
   }
 
   /// The random number that identifies this node's disk.

@@ -5,6 +5,7 @@ import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.log.LogReader;
 import dengine.engine.log.LogWriter;
 import dengine.engine.loop.EventLoop;
+import dengine.engine.loop.GateHost;
 import dengine.engine.loop.MembershipView;
 import dengine.engine.loop.ReplicaMonitor;
 import dengine.engine.loop.Ticker;
@@ -109,7 +110,9 @@ final class NodeLifecycle {
             recovered.committed(),
             parts.transport(),
             execution::executeCallback),
-        snapshots);
+        snapshots,
+        new GateHost(loop, clock)
+            .newGate(id, storage.meta(), parts.address(), options.raft().electionTimeout()));
   }
 
   static ReplicaMonitor monitor(
@@ -135,11 +138,13 @@ final class NodeLifecycle {
   void start(EventLoop loop, Transport.Receiver receiver) {
     EventLoop.Components components = loop.components();
     components.writer().start();
+    loop.updateGate();
     components.reader().start();
     components.ticker().start();
     components.snapshots().start(components.applier(), components.writer());
     try {
       components.transport().announce(parts.stateMachine()::capacity);
+      components.transport().guard(components.gate());
       components.transport().start(receiver);
     } catch (Throwable failure) {
       if (closing.compareAndSet(false, true)) {

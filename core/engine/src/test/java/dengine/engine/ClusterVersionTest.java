@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 
 final class ClusterVersionTest extends SumsFixture {
 
-  private static final ClusterVersion FIRST = new ClusterVersion(2, 1);
-  private static final ClusterVersion SECOND = new ClusterVersion(2, 2);
+  private static final ClusterVersion FIRST = new ClusterVersion(3, 1);
+  private static final ClusterVersion SECOND = new ClusterVersion(3, 2);
 
   @Test
   void aNewClusterStartsAtTheNewestVersionWithItsFirstEntryEvenUnderAHold() {
@@ -67,7 +67,7 @@ final class ClusterVersionTest extends SumsFixture {
 
     assertThatThrownBy(() -> write("double"))
         .isInstanceOf(NodeException.Refused.class)
-        .hasMessageContainingAll("cluster version 2.1 is too old", "node 3");
+        .hasMessageContainingAll("cluster version 3.1 is too old", "node 3");
     assertThatThrownBy(() -> onLeader(node -> node.upgrade(LONG)))
         .isInstanceOf(NodeException.Refused.class)
         .hasMessageContaining("node 3");
@@ -95,7 +95,7 @@ final class ClusterVersionTest extends SumsFixture {
     untilAllAreAt(SECOND);
     assertThatThrownBy(() -> run(3, 1, 1))
         .isInstanceOf(StorageException.class)
-        .hasMessageContainingAll("the cluster version is 2.2", "at most 2.1");
+        .hasMessageContainingAll("the cluster version is 3.2", "at most 3.1");
   }
 
   @Test
@@ -108,7 +108,7 @@ final class ClusterVersionTest extends SumsFixture {
 
     run(old, 1, 1);
 
-    assertThat(causeOfStop(old)).hasMessageContainingAll("version is 2.2", "at most 2.1");
+    assertThat(causeOfStop(old)).hasMessageContainingAll("version is 3.2", "at most 3.1");
     assertThat(disks.get(old).recovered().log().lastIndex()).isZero();
   }
 

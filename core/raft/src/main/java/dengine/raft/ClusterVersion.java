@@ -1,5 +1,7 @@
 package dengine.raft;
 
+import org.jetbrains.annotations.ApiStatus;
+
 /// The version of a cluster: which commands and formats all of its members must understand. It is
 /// part of the [Membership], so it is stored in the log and in snapshots. It never decreases.
 ///
@@ -33,6 +35,15 @@ public record ClusterVersion(int engine, int stateMachine) {
   public ClusterVersion max(ClusterVersion other) {
     return new ClusterVersion(
         Math.max(engine, other.engine), Math.max(stateMachine, other.stateMachine));
+  }
+
+  /// Whether a cluster of this version has an identity, which engine version 3 introduced.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public boolean hasIdentity() {
+    return engine >= 3;
   }
 
   /// Both parts, such as `2.3`.

@@ -93,7 +93,8 @@ final class DiskBootstrap {
     return fingerprint(incarnations.values().stream().mapToLong(Long::longValue));
   }
 
-  private static long fingerprint(LongStream values) {
+  /// A positive number that depends on all values and their order.
+  static long fingerprint(LongStream values) {
     long mixed = values.reduce(0, (sum, value) -> (sum + value) * 0x9e3779b97f4a7c15L);
     return Math.max(1, mixed >>> 1);
   }
@@ -345,13 +346,16 @@ final class DiskBootstrap {
   }
 
   /// A delayed message of a lost disk may have put that disk into the configuration again. This
-  /// node then introduces its current disk to the leader, as if it were new.
+  /// node then introduces its current disk to the leader, and names the disk that is recorded. That
+  /// tells the leader that the member which responds is this node (rule I3).
   void correctRecordedDisk(int leader) {
     long known = state.membershipState().committed().member(state.id()).incarnation();
     if (known != 0
         && known != state.incarnation()
         && state.membershipState().committedIndex() == state.membershipState().effectiveIndex()) {
-      introduceTo(leader);
+      TreeMap<Integer, Long> recorded = new TreeMap<>(Map.of(state.id(), known));
+      state.send(
+          leader, new Message.Introduce(backup, state.incarnation(), recorded, false, address));
     }
   }
 

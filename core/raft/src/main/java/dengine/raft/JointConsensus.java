@@ -42,7 +42,7 @@ final class JointConsensus {
     TreeMap<Integer, Membership.Member> details = new TreeMap<>(joint.details());
     details.keySet().removeIf(id -> !joint.voters().contains(id) && !learners.contains(id));
     return new Membership(joint.voters(), List.of(), List.copyOf(learners), List.of(), details)
-        .withVersion(joint.version());
+        .inCluster(joint.version(), joint.identity());
   }
 
   private Next apply(MembershipChange change) {
@@ -218,7 +218,7 @@ final class JointConsensus {
   }
 
   private Next done(Membership membership) {
-    return new Next(membership.withVersion(current.version()), Optional.empty());
+    return new Next(membership.inCluster(current.version(), current.identity()), Optional.empty());
   }
 
   private static Next rejected(Refusal why) {

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jetbrains.annotations.ApiStatus;
 
 /// A configuration of the cluster: its voters and learners. While `outgoing` is not empty the
 /// configuration is joint (§6): elections, commits, reads and leases then need a majority of
@@ -36,6 +37,9 @@ public record Membership(
 
   /// The encoding with a cluster version. Releases up to 0.2.0 reject it.
   private static final byte VERSIONED_ENCODING = 2;
+
+  /// The encoding with a cluster version and an identity. Releases up to 0.4.0 reject it.
+  private static final byte IDENTIFIED_ENCODING = 3;
 
   static final int MAX_MEMBERS = 1024;
   static final int MAX_ADDRESS_BYTES = 1024;
@@ -83,7 +87,9 @@ public record Membership(
     if (!members.containsAll(known.keySet())) {
       throw new IllegalArgumentException("details of " + known.keySet() + ", members " + members);
     }
-    details = new VersionedDetails(known, VersionedDetails.versionOf(details));
+    details =
+        new VersionedDetails(
+            known, VersionedDetails.versionOf(details), VersionedDetails.identityOf(details));
   }
 
   /// A configuration without details of its members.
@@ -147,7 +153,7 @@ public record Membership(
 
   /// A copy with the given details, which may only refer to members.
   public Membership withDetails(Map<Integer, Member> others) {
-    return with(others, version());
+    return with(others, version(), identity());
   }
 
   /// The cluster's version; [ClusterVersion#OLDEST] if it has not recorded one.
@@ -157,12 +163,27 @@ public record Membership(
 
   /// The same configuration with another version. [#NONE] has no version and stays as it is.
   public Membership withVersion(ClusterVersion version) {
-    return voters.isEmpty() ? this : with(details, version);
+    return voters.isEmpty() ? this : with(details, version, identity());
   }
 
-  private Membership with(Map<Integer, Member> others, ClusterVersion version) {
-    return new Membership(
-        voters, outgoing, learners, demoted, new VersionedDetails(new TreeMap<>(others), version));
+  /// The number that distinguishes the cluster from all others, even from those with the same
+  /// settings; 0 if it has none yet. Once committed, it never changes.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public long identity() {
+    return VersionedDetails.identityOf(details);
+  }
+
+  /// The same members in a cluster with this version and identity.
+  Membership inCluster(ClusterVersion version, long identity) {
+    return with(details, version, identity);
+  }
+
+  private Membership with(Map<Integer, Member> others, ClusterVersion version, long identity) {
+    var all = new VersionedDetails(new TreeMap<>(others), version, identity);
+    return new Membership(voters, outgoing, learners, demoted, all);
   }
 
   @Override
@@ -173,28 +194,33 @@ public record Membership(
         && learners.equals(that.learners)
         && demoted.equals(that.demoted)
         && details.equals(that.details)
-        && version().equals(that.version());
+        && version().equals(that.version())
+        && identity() == that.identity();
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(voters, outgoing, learners, demoted, details, version());
+    return Objects.hash(voters, outgoing, learners, demoted, details, version(), identity());
   }
 
   /// Encodes it for the payload of an entry or for a snapshot: the encoding's number, the
-  /// cluster version unless it is the oldest, the four lists and the details. All numbers are
-  /// big-endian. Equal configurations have equal bytes.
+  /// cluster version unless it is the oldest, the identity if there is one, the four lists and the
+  /// details. All numbers are big-endian. Equal configurations have equal bytes.
   public byte[] encode() {
     int size = 1 + 4 * 4 + 4 * (voters.size() + outgoing.size() + learners.size() + demoted.size());
-    boolean versioned = !version().equals(ClusterVersion.OLDEST);
-    size += 4 + (versioned ? 2 * 4 : 0);
+    boolean identified = identity() != 0;
+    boolean versioned = identified || !version().equals(ClusterVersion.OLDEST);
+    size += 4 + (versioned ? 2 * 4 : 0) + (identified ? 8 : 0);
     for (Member member : details.values()) {
       size += 4 + 8 + 1 + 4 + 4 + member.address.getBytes(StandardCharsets.UTF_8).length;
     }
     ByteBuffer out = ByteBuffer.allocate(size);
-    out.put(versioned ? VERSIONED_ENCODING : ENCODING);
+    out.put(identified ? IDENTIFIED_ENCODING : versioned ? VERSIONED_ENCODING : ENCODING);
     if (versioned) {
       out.putInt(version().engine()).putInt(version().stateMachine());
+    }
+    if (identified) {
+      out.putLong(identity());
     }
     for (List<Integer> ids : List.of(voters, outgoing, learners, demoted)) {
       out.putInt(ids.size());
@@ -216,7 +242,9 @@ public record Membership(
   public static Membership decode(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
-      ClusterVersion version = readVersion(in);
+      byte encoding = in.get();
+      ClusterVersion version = readVersion(in, encoding);
+      long identity = encoding == IDENTIFIED_ENCODING ? readIdentity(in, version) : 0;
       List<Integer> voters = ids(in);
       List<Integer> outgoing = ids(in);
       List<Integer> learners = ids(in);
@@ -237,18 +265,17 @@ public record Membership(
         throw new IllegalArgumentException(in.remaining() + " bytes after a membership");
       }
       return new Membership(
-          voters, outgoing, learners, demoted, new VersionedDetails(details, version));
+          voters, outgoing, learners, demoted, new VersionedDetails(details, version, identity));
     } catch (java.nio.BufferUnderflowException e) {
       throw new IllegalArgumentException("the encoded membership is truncated", e);
     }
   }
 
-  private static ClusterVersion readVersion(ByteBuffer in) {
-    byte encoding = in.get();
+  private static ClusterVersion readVersion(ByteBuffer in, byte encoding) {
     if (encoding == ENCODING) {
       return ClusterVersion.OLDEST;
     }
-    if (encoding != VERSIONED_ENCODING) {
+    if (encoding != VERSIONED_ENCODING && encoding != IDENTIFIED_ENCODING) {
       throw new IllegalArgumentException("unknown membership encoding " + encoding);
     }
     ClusterVersion version = new ClusterVersion(in.getInt(), in.getInt());
@@ -256,6 +283,14 @@ public record Membership(
       throw new IllegalArgumentException("this encoding cannot hold the oldest cluster version");
     }
     return version;
+  }
+
+  private static long readIdentity(ByteBuffer in, ClusterVersion version) {
+    long identity = in.getLong();
+    if (identity == 0 || !version.hasIdentity()) {
+      throw new IllegalArgumentException("the identity " + identity + " at version " + version);
+    }
+    return identity;
   }
 
   private static List<Integer> ids(ByteBuffer in) {

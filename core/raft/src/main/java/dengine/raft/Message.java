@@ -109,7 +109,7 @@ public sealed interface Message {
   /// @param incarnation the random number of the sender's disk. With `founded`, `heard` contains
   ///     that, and this is a fingerprint of the list that the sender responds to
   /// @param heard incarnations of the initial members that the sender knows, with its own; empty if
-  ///     it joins an existing cluster
+  ///     it joins an existing cluster. A member that is recorded with a wrong disk names that disk
   /// @param founded whether the cluster is bootstrapped, in which case `heard` is final
   /// @param address configured address of the sender; may be empty
   record Introduce(

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 
 /// Cluster membership changes by a leader (§6; thesis chapter 4). There is one change at a time,
 /// and none before an entry of the leader's own term is committed (rule M1). If the set of voters
@@ -57,7 +58,8 @@ final class Reconfiguration {
         next.rejection()
             .or(
                 () ->
-                    checkChange(leader, current, next.membership(), change)
+                    checkIdNotTaken(leader, change)
+                        .or(() -> checkChange(leader, current, next.membership(), change))
                         .map(found -> unlessTooEarly(leader, found)));
     if (rejection.isPresent()) {
       state.emit(new Effect.Refuse(ticket, rejection.get()));
@@ -72,14 +74,19 @@ final class Reconfiguration {
   }
 
   /// A node has introduced itself with a disk that the configuration does not contain. If the node
-  /// is a member, the configuration gets the new disk, and a vote that the node had is lost with
-  /// the old one.
+  /// is a member whose disk no longer responds, the configuration gets the new disk, and a vote
+  /// that the node had is lost with the old one.
   void onUnknownDisk(Role.Leader leader, int id, Message.Introduce message) {
     Membership current = state.membership();
     Membership.Member known = current.member(id);
+    // A sender that names the recorded disk has read it in the log, so it is the one that responds.
+    boolean mayBeAnother =
+        isAtAnotherAddress(known, message.address())
+            || (known.incarnation() != 0
+                && message.heard().getOrDefault(id, 0L) != known.incarnation());
     if (!current.isMember(id)
         || known.incarnation() == message.incarnation()
-        || (isAtAnotherAddress(known, message.address()) && isResponsive(leader, id))
+        || (mayBeAnother && isResponsive(leader, id))
         || checkChangeCanBegin(leader).isPresent()) {
       return;
     }
@@ -117,15 +124,15 @@ final class Reconfiguration {
     return Optional.empty();
   }
 
-  /// Protects the id of a member: otherwise a mistyped id would expel a healthy node. A new disk at
-  /// another address gets the id only if the current member does not respond, and only
-  /// [MembershipChange.Readdress] moves a member to another address. A new disk at the same address
-  /// belongs to the same node.
-  private Optional<Refusal> checkIdNotTaken(Role.Leader leader, int id, Membership.Member wanted) {
-    Membership.Member known = state.membership().member(id);
-    if (!state.membership().isMember(id)) {
+  /// Protects the id of a member: otherwise a mistyped id would expel a healthy node. A new disk
+  /// gets the id only if the current member does not respond, whatever address it claims (rule I3).
+  /// Only [MembershipChange.Readdress] moves a member to another address.
+  private Optional<Refusal> checkIdNotTaken(Role.Leader leader, MembershipChange change) {
+    if (!(change instanceof MembershipChange.Add(int id, Membership.Member wanted))
+        || !state.membership().isMember(id)) {
       return Optional.empty();
     }
+    Membership.Member known = state.membership().member(id);
     String member = "node " + id + " at " + known.address();
     if (wanted.incarnation() == 0) {
       return wanted.address().isEmpty() || wanted.address().equals(known.address())
@@ -134,7 +141,7 @@ final class Reconfiguration {
               new Refusal.Invalid(member + " is already a member; if it has moved, readdress it"));
     }
     boolean sameDisk = known.incarnation() == 0 || known.incarnation() == wanted.incarnation();
-    return sameDisk || !isAtAnotherAddress(known, wanted.address()) || !isResponsive(leader, id)
+    return sameDisk || !isResponsive(leader, id)
         ? Optional.empty()
         : Optional.of(
             new Refusal.ChangeInProgress(
@@ -158,12 +165,6 @@ final class Reconfiguration {
   /// Why this change is rejected; empty if it is not (rules M7, M8, M14).
   private Optional<Refusal> checkChange(
       Role.Leader leader, Membership current, Membership next, MembershipChange change) {
-    if (change instanceof MembershipChange.Add(int id, Membership.Member wanted)) {
-      Optional<Refusal> taken = checkIdNotTaken(leader, id, wanted);
-      if (taken.isPresent()) {
-        return taken;
-      }
-    }
     if (change instanceof MembershipChange.Promote(List<Integer> ids)) {
       for (int id : ids) {
         if (!current.voters().contains(id) && !mayBePromoted(leader, id)) {
@@ -359,26 +360,28 @@ final class Reconfiguration {
     upgradeHeld = held;
   }
 
-  /// Makes the version the first entry of a new cluster, so that every command runs under it. Rule
-  /// M1 does not apply, because the voters stay the same. A hold does not apply either: there is no
-  /// earlier release to roll back to.
+  /// Makes the version and the identity the first entry of a new or restored cluster, so that every
+  /// command runs under them. Rule M1 does not apply, because the voters stay the same. A hold does
+  /// not apply to a new cluster either: there is no earlier release to roll back to.
   ///
   /// @return whether it appended that entry
   boolean openWithVersion(Role.Leader leader) {
-    boolean opens = state.log().lastIndex() == 0 && isUpgradePermitted();
-    if (opens) {
-      appendVersion(leader);
+    if (state.log().lastIndex() == 0 && isUpgradePermitted()) {
+      appendVersion(leader, permitted);
+      return true;
     }
-    return opens;
+    boolean isRestored = state.membershipState().effectiveIndex() == 0 && lacksIdentity();
+    if (isRestored) {
+      appendVersion(leader, state.membership().version());
+    }
+    return isRestored;
   }
 
   /// Raises the version of a running cluster as soon as that is permitted.
   void raiseVersion(Role.Leader leader) {
-    if (isUpgradePermitted()
-        && !upgradeHeld
-        && checkChangeCanBegin(leader).isEmpty()
-        && !mustStepDown()) {
-      appendVersion(leader);
+    boolean raises = isUpgradePermitted() && !upgradeHeld;
+    if ((raises || lacksIdentity()) && checkChangeCanBegin(leader).isEmpty() && !mustStepDown()) {
+      appendVersion(leader, raises ? permitted : state.membership().version());
     }
   }
 
@@ -386,9 +389,23 @@ final class Reconfiguration {
     return !state.membership().version().isAtLeast(permitted);
   }
 
-  private void appendVersion(Role.Leader leader) {
+  /// A restore or a recovery keeps the version of the old cluster, but not its identity.
+  private boolean lacksIdentity() {
+    return state.membership().version().hasIdentity() && state.membership().identity() == 0;
+  }
+
+  /// The identity is derived from the members' disks, which are random (rule I1). The time tells
+  /// apart clusters that were cloned before they had an identity.
+  private void appendVersion(Role.Leader leader, ClusterVersion atLeast) {
     Membership current = state.membership();
-    append(leader, current.withVersion(current.version().max(permitted)));
+    ClusterVersion version = current.version().max(atLeast);
+    long identity = current.identity();
+    if (identity == 0 && version.hasIdentity()) {
+      LongStream disks =
+          current.details().values().stream().mapToLong(Membership.Member::incarnation);
+      identity = DiskBootstrap.fingerprint(LongStream.concat(disks, LongStream.of(state.now())));
+    }
+    append(leader, current.inCluster(version, identity));
   }
 
   /// Whether a committed configuration has taken away this leader's vote (rule M7).

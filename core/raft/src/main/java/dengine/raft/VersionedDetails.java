@@ -9,10 +9,11 @@ import java.util.Set;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/// The unmodifiable details of a [Membership], together with its [ClusterVersion].
+/// The unmodifiable details of a [Membership], together with its [ClusterVersion] and the
+/// identity of its cluster.
 ///
-/// The version cannot be a component of that record, because a new component would break the record
-/// patterns of existing applications. Here it also survives when an application copies a
+/// These cannot be components of that record, because a new component would break the record
+/// patterns of existing applications. Here they also survive when an application copies a
 /// configuration through the canonical constructor.
 @SuppressWarnings("JdkObsolete") // the released component has this type
 final class VersionedDetails extends AbstractMap<Integer, Member>
@@ -20,10 +21,16 @@ final class VersionedDetails extends AbstractMap<Integer, Member>
 
   private final SortedMap<Integer, Member> details;
   private final ClusterVersion version;
+  private final long identity;
 
-  VersionedDetails(SortedMap<Integer, Member> details, ClusterVersion version) {
+  VersionedDetails(SortedMap<Integer, Member> details, ClusterVersion version, long identity) {
     this.details = Collections.unmodifiableSortedMap(details);
     this.version = version;
+    this.identity = identity;
+  }
+
+  static long identityOf(SortedMap<Integer, Member> details) {
+    return details instanceof VersionedDetails versioned ? versioned.identity : 0;
   }
 
   static ClusterVersion versionOf(SortedMap<Integer, Member> details) {

@@ -149,7 +149,7 @@ final class DiskBootstrapTest {
     Scenario s = ledByNode1().wipes(3);
     assertThat(s.raft(3).isRecognised()).isFalse();
 
-    s.beats(1).beats(1);
+    s.beatsUntilSilent(1, 3).beats(1).beats(1);
     assertThat(s.raft(1).membership().learners()).containsExactly(3);
     settles(s);
 
@@ -184,7 +184,7 @@ final class DiskBootstrapTest {
   @Test
   @DisplayName("L16: a wiped node takes part only when the term is on disk")
   void aWipedNodeIsNotRecognisedBeforeItsTermIsDurable() {
-    Scenario s = ledByNode1().wipes(3).holdsDisk(3);
+    Scenario s = ledByNode1().wipes(3).holdsDisk(3).beatsUntilSilent(1, 3);
     s.beats(1).beats(1).beats(1);
     assertThat(s.raft(3).hardState().term()).isEqualTo(1);
 
@@ -242,7 +242,7 @@ final class DiskBootstrapTest {
   @Test
   @DisplayName("L16: a late message of a lost disk does not cost the new one its vote permanently")
   void aLateIntroductionOfALostDiskIsCorrected() {
-    Scenario s = settles(ledByNode1().wipes(3));
+    Scenario s = settles(ledByNode1().wipes(3)).beatsUntilSilent(1, 3);
 
     s.arrives(3, 1, introduce(30, Map.of()));
     assertThat(s.raft(1).membership().member(3).incarnation()).isEqualTo(30);

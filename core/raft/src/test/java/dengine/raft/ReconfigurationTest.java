@@ -391,7 +391,7 @@ final class ReconfigurationTest {
 
     assertThat(s.raft(1).peers()).containsAll(before);
     assertThat(s.raft(1).peers().getLast().match()).isZero();
-    s.deliversAll().wipes(3).beats(1);
+    s.deliversAll().wipes(3).beatsUntilSilent(1, 3).beats(1);
     assertThat(s.raft(1).peers())
         .filteredOn(peer -> peer.id() == 3)
         .allMatch(peer -> peer.match() == 0);
@@ -470,8 +470,8 @@ final class ReconfigurationTest {
   }
 
   @Test
-  void aNewDiskAtTheSameAddressIsTheSameNodes() {
-    Scenario s = addressed();
+  void aNewDiskAtTheAddressOfASilentMemberIsThatMembers() {
+    Scenario s = addressed().beatsUntilSilent(1, 2);
 
     introduces(s, 2, "h:2");
 

@@ -5,6 +5,7 @@ import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageException;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
+import dengine.storage.file.FormatVersion;
 import dengine.storage.log.SegmentedLogStore;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -28,8 +29,9 @@ final class FileMetaStore implements MetaStore {
   private volatile Optional<IdentityFile> stored;
   private @Nullable SegmentedLogStore log;
 
-  /// Whether the node has recorded a cluster version since its start, as it does if it finds one.
-  private boolean hasVersion;
+  /// The format that the cluster versions need which the node has recorded since its start. It
+  /// records those that it finds on disk too.
+  private int formatOfVersions = FormatVersion.CURRENT;
 
   /// @param stored the identity on disk; empty for a new directory
   /// @param log gets its first file when the identity is established
@@ -116,15 +118,26 @@ final class FileMetaStore implements MetaStore {
 
   @Override
   public void recordVersion(ClusterVersion version) {
-    hasVersion |=
-        !version.equals(ClusterVersion.OLDEST) || current().withFormatOfMembers().versioned();
-    setVersioned(hasVersion || quarantine().isPresent());
+    formatOfVersions = Math.max(formatOfVersions, IdentityFile.formatFor(version));
+    updateFormat(quarantine().isPresent());
   }
 
-  private void setVersioned(boolean versioned) {
-    if (versioned != current().versioned()) {
-      write(current().withVersioned(versioned));
+  private void updateFormat(boolean isQuarantined) {
+    int lowest = isQuarantined ? IdentityFile.VERSIONED_FORMAT : FormatVersion.CURRENT;
+    IdentityFile wanted = current().withFormat(Math.max(formatOfVersions, lowest));
+    if (wanted.format() != current().format()) {
+      write(wanted);
     }
+  }
+
+  @Override
+  public long clusterIdentity() {
+    return stored.map(IdentityFile::clusterIdentity).orElse(0L);
+  }
+
+  @Override
+  public void setClusterIdentity(long identity) {
+    write(current().withClusterIdentity(identity));
   }
 
   @Override
@@ -136,11 +149,11 @@ final class FileMetaStore implements MetaStore {
   @Override
   public void setQuarantine(Optional<Quarantine> quarantine) {
     if (quarantine.isPresent()) {
-      setVersioned(true);
+      updateFormat(true);
       QuarantineFile.write(disk, directory, quarantine.get());
     } else if (quarantine().isPresent()) {
       SmallFiles.delete(disk, directory, QuarantineFile.NAME);
-      setVersioned(hasVersion);
+      updateFormat(false);
     }
   }
 
@@ -190,7 +203,7 @@ final class FileMetaStore implements MetaStore {
   }
 
   private void replace(IdentityFile changed) {
-    write(changed.withVersioned(changed.versioned() || current().versioned()));
+    write(changed.withFormat(current().format()).withClusterIdentity(clusterIdentity()));
   }
 
   private void write(IdentityFile after) {

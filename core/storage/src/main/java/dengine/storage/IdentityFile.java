@@ -18,27 +18,34 @@ import org.jspecify.annotations.Nullable;
 
 /// The text file that names the owner of a data directory. It is written last when a directory is
 /// set up, so where it exists, everything else does too. It is replaced as a whole when the initial
-/// members are known, and before that at each start of a restored directory.
+/// members are known, and before that at each start of a restored directory. It is replaced again
+/// when the cluster version or the cluster's identity needs a newer format.
 ///
 /// @param owner the node that the directory belongs to
 /// @param incarnation the random number the directory was set up with, not 0
 /// @param initialMembers the members the cluster was bootstrapped with
 /// @param restored the members for which a backup was restored, until they have bootstrapped their
 ///     cluster
-/// @param versioned whether the directory may hold a cluster version or a quarantine
+/// @param clusterIdentity the identity of the cluster; 0 if it is not known
+/// @param format keeps out the releases that would misread the directory
 record IdentityFile(
     Identity owner,
     long incarnation,
     Optional<Membership> initialMembers,
     Optional<Membership> restored,
-    boolean versioned) {
+    long clusterIdentity,
+    int format) {
 
   static final String NAME = "IDENTITY";
   static final String TEMPORARY = "IDENTITY.tmp";
 
-  /// The format of a versioned directory. The file looks the same, but releases up to 0.2.0 reject
-  /// the format number before they read anything else.
-  private static final int VERSIONED_FORMAT = 3;
+  /// The format of a directory that may hold a cluster version or a quarantine. The file looks the
+  /// same, but releases up to 0.2.0 reject the format number before they read anything else.
+  static final int VERSIONED_FORMAT = 3;
+
+  /// The format of a directory that may hold the identity of its cluster, here or in a
+  /// configuration. Releases up to 0.4.0 reject it.
+  private static final int IDENTIFIED_FORMAT = 4;
 
   /// Enough for some thousand members with their addresses.
   private static final int MAX_BYTES = 256 << 10;
@@ -50,7 +57,8 @@ record IdentityFile(
   private static final Pattern CONTENT =
       Pattern.compile(
           ".*\ncluster ([0-9a-f]{16})\nnode (\\d{1,9})\nincarnation ([0-9a-f]{16})\n"
-              + "(?:founders ([0-9a-f]+)\n)?(?:restored ([0-9a-f]+)\n)?",
+              + "(?:founders ([0-9a-f]+)\n)?(?:restored ([0-9a-f]+)\n)?"
+              + "(?:identity ([0-9a-f]{16})\n)?",
           Pattern.DOTALL);
 
   IdentityFile {
@@ -61,31 +69,37 @@ record IdentityFile(
       throw new IllegalArgumentException(
           "an identity cannot have both initial members and restored members");
     }
+    ClusterVersion version =
+        (initialMembers.isPresent() ? initialMembers : restored)
+            .map(Membership::version)
+            .orElse(ClusterVersion.OLDEST);
+    format = clusterIdentity == 0 ? Math.max(format, formatFor(version)) : IDENTIFIED_FORMAT;
   }
 
-  /// The identity of a new directory, which is versioned if its members are.
+  /// The identity of a new directory, in the format that its members need.
   IdentityFile(
       Identity owner,
       long incarnation,
       Optional<Membership> initialMembers,
       Optional<Membership> restored) {
-    this(
-        owner,
-        incarnation,
-        initialMembers,
-        restored,
-        initialMembers
-            .or(() -> restored)
-            .filter(members -> !members.version().equals(ClusterVersion.OLDEST))
-            .isPresent());
+    this(owner, incarnation, initialMembers, restored, 0, FormatVersion.CURRENT);
   }
 
-  IdentityFile withFormatOfMembers() {
-    return new IdentityFile(owner, incarnation, initialMembers, restored);
+  /// The format of a directory that holds data of this cluster version.
+  static int formatFor(ClusterVersion version) {
+    if (version.hasIdentity()) {
+      return IDENTIFIED_FORMAT;
+    }
+    return version.equals(ClusterVersion.OLDEST) ? FormatVersion.CURRENT : VERSIONED_FORMAT;
   }
 
-  IdentityFile withVersioned(boolean now) {
-    return new IdentityFile(owner, incarnation, initialMembers, restored, now);
+  /// The result has a higher format if its own content needs one.
+  IdentityFile withFormat(int wanted) {
+    return new IdentityFile(owner, incarnation, initialMembers, restored, clusterIdentity, wanted);
+  }
+
+  IdentityFile withClusterIdentity(long identity) {
+    return new IdentityFile(owner, incarnation, initialMembers, restored, identity, format);
   }
 
   /// Reads the identity of a directory; the file must exist.
@@ -113,11 +127,13 @@ record IdentityFile(
         String.format(
             Locale.ROOT,
             "d-engine data directory\nformat %d\ncluster %016x\nnode %d\nincarnation %016x\n",
-            versioned ? VERSIONED_FORMAT : FormatVersion.CURRENT,
+            format,
             owner.clusterId(),
             owner.nodeId(),
             incarnation);
     text += line("founders", initialMembers) + line("restored", restored);
+    text +=
+        clusterIdentity == 0 ? "" : String.format(Locale.ROOT, "identity %016x\n", clusterIdentity);
     return text + String.format(Locale.ROOT, "checksum %08x\n", checksum(text));
   }
 
@@ -136,9 +152,9 @@ record IdentityFile(
       throw new StorageException.Corrupt(path, 0, "the checksum does not match");
     }
     int format = Integer.parseInt(form.group(2));
-    if (format != FormatVersion.CURRENT && format != VERSIONED_FORMAT) {
+    if (format < FormatVersion.CURRENT || format > IDENTIFIED_FORMAT) {
       throw new StorageException.ForeignFormat(
-          path, "" + format, FormatVersion.CURRENT + " and " + VERSIONED_FORMAT);
+          path, "" + format, FormatVersion.CURRENT + " to " + IDENTIFIED_FORMAT);
     }
     Matcher content = CONTENT.matcher(form.group(1));
     if (!content.matches()) {
@@ -151,7 +167,8 @@ record IdentityFile(
           Long.parseUnsignedLong(content.group(3), 16),
           members(content.group(4)),
           members(content.group(5)),
-          format == VERSIONED_FORMAT);
+          content.group(6) == null ? 0 : Long.parseUnsignedLong(content.group(6), 16),
+          format);
     } catch (IllegalArgumentException e) {
       throw new StorageException.Corrupt(path, 0, "the identity is invalid: " + e.getMessage());
     }

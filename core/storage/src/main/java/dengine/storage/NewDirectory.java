@@ -429,7 +429,7 @@ public final class NewDirectory {
     IdentityFile identity =
         new IdentityFile(
                 founding.owner(), founding.incarnation(), Optional.of(members), Optional.empty())
-            .withVersioned(!highest.equals(ClusterVersion.OLDEST));
+            .withFormat(IdentityFile.formatFor(highest));
     engine.identityFile().establish(identity, content);
   }
 

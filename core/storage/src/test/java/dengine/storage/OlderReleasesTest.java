@@ -14,7 +14,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Releases up to 0.2.0 reject a directory unless its identity says format 2.
+/// Releases up to 0.2.0 reject a directory unless its identity says format 2, and releases up to
+/// 0.4.0 reject format 4.
 final class OlderReleasesTest {
 
   private static final Identity OWNER = new Identity(7, 1);
@@ -37,6 +38,24 @@ final class OlderReleasesTest {
     assertThat(identity()).contains("format 3");
     try (FileStorageEngine reopened = open()) {
       assertThat(reopened.meta().founders()).contains(Membership.of(1));
+    }
+  }
+
+  @Test
+  void theIdentityOfTheClusterSurvivesEveryOtherChangeOfTheFile() throws IOException {
+    try (FileStorageEngine storage = established()) {
+      storage.meta().recordVersion(new ClusterVersion(3, 1));
+      assertThat(identity()).contains("format 4");
+
+      storage.meta().setClusterIdentity(0xabc);
+      storage.meta().found(Membership.of(1));
+    }
+
+    try (FileStorageEngine reopened = open()) {
+      reopened.meta().recordVersion(ClusterVersion.OLDEST);
+
+      assertThat(reopened.meta().clusterIdentity()).isEqualTo(0xabc);
+      assertThat(identity()).contains("format 4", "identity 0000000000000abc");
     }
   }
 

@@ -8,6 +8,7 @@ import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
+import dengine.grpc.admin.ClusterSearch;
 import dengine.grpc.admin.JoinClient;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.operations.OrdinalStart;
@@ -98,9 +99,9 @@ final class ClusterJoin {
     return new Join(seeds, false, 0, settings.joinTimeout());
   }
 
-  private Optional<JoinClient.Found> findExisting(List<String> addresses) {
+  private ClusterSearch.Result findExisting(List<String> addresses) {
     try (PeerSecurity security = PeerSecurity.of(config.tls())) {
-      return JoinClient.findExisting(addresses, security, machine);
+      return ClusterSearch.run(addresses, security, machine, settings.joinTimeout());
     }
   }
 
@@ -158,20 +159,30 @@ final class ClusterJoin {
       return Map.of();
     }
     try (PeerSecurity security = PeerSecurity.of(config.tls())) {
-      Map<Integer, String> members =
-          node.membership().membership().equals(Membership.NONE)
-              ? join(join, located.self().address(), security, node, storage)
-              : rejoin(join, security, node);
-      members.forEach(
-          (id, address) -> {
-            if (id != node.id()) {
-              transport.peer(id, address);
-            }
-          });
-      return members;
+      if (!node.membership().membership().equals(Membership.NONE)) {
+        return introduce(rejoin(join, security, node), node, transport);
+      }
+      // A new disk that takes over a member's id must be able to respond to the leader's challenge.
+      Map<Integer, String> before = find(join).members();
+      if (before.containsKey(node.id())) {
+        var unused = introduce(before, node, transport);
+      }
+      String address = located.self().address();
+      return introduce(join(join, address, security, node, storage), node, transport);
     } catch (ClusterUnavailableException failure) {
       throw ordinal == null ? failure : notAdmitted(located, failure);
     }
+  }
+
+  private static Map<Integer, String> introduce(
+      Map<Integer, String> members, Node node, Transport transport) {
+    members.forEach(
+        (id, address) -> {
+          if (id != node.id()) {
+            transport.peer(id, address);
+          }
+        });
+    return members;
   }
 
   private static ClusterUnavailableException notAdmitted(

@@ -1,6 +1,7 @@
 package dengine.embedded;
 
 import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.StorageEngine;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.MachineKind;
 import dengine.grpc.peer.PeerSecurity;
@@ -43,13 +44,19 @@ record NodePort(GrpcTransport grpc, String listenAddress) {
     }
   }
 
-  /// Tells the transport where this node and the other members are.
+  /// Tells the transport where this node and the other members are, and whether it has data.
   ///
   /// @param fromSettings false for a plain [EngineConfig], whose addresses are taken literally.
   ///     With settings, they are also tried if the log has others
   /// @return the configuration with the address that this node advertises
   EngineConfig introduceMembers(
-      EngineConfig config, boolean fromSettings, Optional<MemberPattern> pattern) {
+      EngineConfig config,
+      StorageEngine storage,
+      boolean fromSettings,
+      Optional<MemberPattern> pattern) {
+    if (!OrdinalStart.hasData(storage)) {
+      grpc.server().declareEmpty();
+    }
     for (MemberAddress member : config.members()) {
       if (member.id() != config.nodeId()) {
         grpc.peer(member.id(), member.address());

@@ -141,6 +141,12 @@ final class NodeSetup {
     return transport == null && !config.self().address().isEmpty();
   }
 
+  /// A server's exit code reports a busy port first, and its clients learn that it is starting. The
+  /// member of a pattern must not look absent to a search while it recovers its log (rule I5).
+  private boolean opensPortFirst() {
+    return server != null || (opensPort() && settings.memberPattern().isPresent());
+  }
+
   /// Starts the node. If that fails, the parts that were given are closed.
   <N extends EmbeddedNode> N start(Contents<N> contents) {
     Operations operations = new Operations(settings, config.tls(), server != null);
@@ -154,9 +160,10 @@ final class NodeSetup {
       var cluster = new ClusterJoin(config, machine, storage, storageOptions, settings);
       EngineConfig located = cluster.locate(random, asksToJoin);
       var identity = new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
-      if (server != null) {
-        // Its exit code reports a busy port first, and clients learn that it is starting.
+      if (opensPortFirst()) {
         port = NodePort.open(listenAddress, located, machine, operations.security(), memory);
+      }
+      if (port != null && server != null) {
         port.grpc().expectCalls();
       }
       if (engine == null) {
@@ -167,7 +174,7 @@ final class NodeSetup {
         port = NodePort.open(listenAddress, located, machine, operations.security(), memory);
       }
       if (port != null) {
-        located = port.introduceMembers(located, fromSettings, settings.memberPattern());
+        located = port.introduceMembers(located, engine, fromSettings, settings.memberPattern());
       }
       located = cluster.chooseRole(located, engine);
       Transport network = port == null ? transport : port.grpc();

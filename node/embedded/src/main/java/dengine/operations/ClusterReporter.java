@@ -10,6 +10,7 @@ import dengine.engine.Configuration;
 import dengine.engine.Node;
 import dengine.raft.Membership;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -112,6 +113,10 @@ public final class ClusterReporter implements AutoCloseable {
   }
 
   private String whyThereIsNoLeader(Configuration current) {
+    List<String> rejections = node.gate().ownProblems();
+    if (!rejections.isEmpty()) {
+      return rejections.getFirst();
+    }
     Membership membership = current.membership();
     if (membership.equals(Membership.NONE)) {
       return "this node is waiting to be added to the cluster";

@@ -195,7 +195,12 @@ public final class Operations {
     CallerAware users = running.keys().map(StoreAccess::users).orElse(null);
     var member =
         new MemberServices.Member(
-            running.admin(), running.lifecycle(), node::status, node::replicas, users);
+            running.admin(),
+            running.lifecycle(),
+            node::status,
+            node::replicas,
+            users,
+            node.gate()::identity);
     if (isServer || servesClients()) {
       latency = new RequestLatency(node, settings.slowRequestThreshold());
       port.requestCounter().onCompletion(latency);
@@ -215,6 +220,7 @@ public final class Operations {
     ClusterReporter reporter = new ClusterReporter(node, running.admin(), running.lifecycle());
     beforeNode.push(reporter);
     reporter.start(background);
+    port.addWarnings(node.gate()::warnings);
     if (running.keys().isPresent()) {
       background.start("dengine-fullness", new QuotaWarner(node.id(), node::capacity));
     }

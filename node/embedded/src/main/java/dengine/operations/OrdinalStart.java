@@ -1,9 +1,11 @@
 package dengine.operations;
 
+import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
 import dengine.engine.spi.StorageEngine;
+import dengine.grpc.admin.ClusterSearch;
+import dengine.grpc.admin.ClusterSearch.Found;
 import dengine.grpc.admin.JoinClient.Cluster;
-import dengine.grpc.admin.JoinClient.Found;
 import dengine.server.config.MemberPattern;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +22,8 @@ import java.util.stream.IntStream;
 /// Raft bootstraps a cluster only if all initial members have new disks, so one of them that has
 /// kept its data prevents a second cluster. But a cluster that has grown can outlive all their
 /// disks. A node without data therefore asks the other ordinals first, and joins the cluster that
-/// it finds. If it finds none, it keeps asking while it waits for the bootstrap.
+/// it finds. If it finds none, it keeps asking while it waits for the bootstrap. If a node is
+/// reachable but cannot tell whether it has data, this one does not start (rule I5).
 ///
 /// One instance serves one start of a node. Not thread-safe.
 public final class OrdinalStart {
@@ -29,14 +32,14 @@ public final class OrdinalStart {
 
   private final MemberPattern pattern;
   private final int self;
-  private final Function<List<String>, Optional<Found>> search;
+  private final Function<List<String>, ClusterSearch.Result> search;
   private boolean startedWithoutData;
   private boolean searched;
   private Optional<Found> found = Optional.empty();
 
-  /// @param search asks the nodes at these addresses, and returns the first one that has data
+  /// @param search asks the nodes at these addresses whether they have data
   public OrdinalStart(
-      MemberPattern pattern, int self, Function<List<String>, Optional<Found>> search) {
+      MemberPattern pattern, int self, Function<List<String>, ClusterSearch.Result> search) {
     this.pattern = pattern;
     this.self = self;
     this.search = search;
@@ -96,7 +99,8 @@ public final class OrdinalStart {
         .orElse(List.of());
   }
 
-  private static boolean hasData(StorageEngine storage) {
+  /// Whether a disk has taken part in a cluster, or was restored from a backup.
+  public static boolean hasData(StorageEngine storage) {
     return storage.meta().founders().isPresent()
         || storage.log().recovered().log().lastIndex() > 0
         || storage.snapshots().latest().isPresent();
@@ -104,8 +108,16 @@ public final class OrdinalStart {
 
   private Optional<Found> existing() {
     if (!searched) {
+      ClusterSearch.Result result = search.apply(others(lastAskedId(pattern)));
+      if (!result.isDecided()) {
+        throw new ClusterUnavailableException(
+            ("node %d has no data, and cannot tell whether a cluster exists: %s. Start it again"
+                    + " once that member is running. If the address belongs to no member, change"
+                    + " cluster.member_pattern")
+                .formatted(self, String.join("; ", result.undecided())));
+      }
       searched = true;
-      found = search.apply(others(lastAskedId(pattern)));
+      found = result.found();
     }
     return found;
   }

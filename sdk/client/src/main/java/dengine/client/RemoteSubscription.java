@@ -7,6 +7,7 @@ import dengine.api.RateLimitedException;
 import dengine.api.service.Event;
 import dengine.api.service.Subscription;
 import dengine.client.connection.CallDispatcher;
+import dengine.client.connection.ClusterKey;
 import dengine.client.connection.ServiceCommands;
 import dengine.json.Json;
 import dengine.proto.v1.EventPage;
@@ -47,8 +48,8 @@ final class RemoteSubscription<E> implements Subscription {
   private volatile long position;
   private volatile boolean closed;
 
-  /// The cluster that the position belongs to; 0 until the first page.
-  private long clusterId;
+  /// The cluster that the position belongs to; none until the first page.
+  private ClusterKey cluster = ClusterKey.NONE;
 
   private boolean interrupted;
 
@@ -77,17 +78,21 @@ final class RemoteSubscription<E> implements Subscription {
       retry(failure);
     } else if (failure != null) {
       stop(failure);
-    } else if (clusterId != 0 && clusterId != page.getClusterId()) {
+    } else if (cluster.contradicts(clusterOf(page))) {
       stop(
           new CompactedException(
               0,
               "the cluster was replaced, for example by restoring a backup, so earlier positions"
                   + " no longer apply; subscribe from now on, and then query the current state"));
     } else {
-      clusterId = page.getClusterId();
+      cluster = cluster.completedBy(clusterOf(page));
       interrupted = false;
       deliverLater(page);
     }
+  }
+
+  private static ClusterKey clusterOf(EventPage page) {
+    return new ClusterKey(page.getClusterId(), page.getClusterIdentity());
   }
 
   private void retry(Throwable failure) {

@@ -1,5 +1,6 @@
 package dengine.fuzz;
 
+import dengine.engine.identity.CredentialsTarget;
 import dengine.engine.replica.CommitRecordTarget;
 import dengine.grpc.peer.FrameTarget;
 import dengine.grpc.peer.HandshakeTarget;
@@ -45,6 +46,7 @@ final class Targets {
           new JsonTarget(),
           new PacketTarget(),
           new HandshakeTarget(),
+          new CredentialsTarget(),
           new FrameTarget(),
           new SessionTarget(),
           new RequestTarget(),

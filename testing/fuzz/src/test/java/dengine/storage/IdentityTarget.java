@@ -37,6 +37,7 @@ public final class IdentityTarget implements Target {
     return List.of(
         file,
         founded,
+        written(new IdentityFile(owner, 5, members, Optional.empty()).withClusterIdentity(9)),
         written(new IdentityFile(owner, 5, Optional.empty(), members)),
         Arrays.copyOf(founded, founded.length - "checksum 01234567\n".length()),
         text.substring(0, checked).getBytes(StandardCharsets.ISO_8859_1),

@@ -11,6 +11,7 @@ import dengine.engine.event.LoopEvent;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.PendingMembershipChange;
 import dengine.engine.event.SerialExecutor;
+import dengine.engine.identity.PeerGate;
 import dengine.engine.latency.StageTimer;
 import dengine.engine.latency.WriteStages;
 import dengine.engine.log.LogReader;
@@ -23,6 +24,7 @@ import dengine.raft.Effect;
 import dengine.raft.Entry;
 import dengine.raft.Event;
 import dengine.raft.Membership;
+import dengine.raft.MembershipChange;
 import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.raft.Raft;
@@ -62,7 +64,8 @@ public final class EventLoop implements EventQueue {
       Applier applier,
       Ticker ticker,
       MembershipView membership,
-      NodeSnapshots snapshots) {}
+      NodeSnapshots snapshots,
+      PeerGate gate) {}
 
   private final Raft raft;
   private final Clock clock;
@@ -450,6 +453,13 @@ public final class EventLoop implements EventQueue {
           when !change.begin() -> {
         return; // the caller gave up and was told that nothing was written
       }
+      case Event.MembershipAsked(Ticket ticket, MembershipChange change) -> {
+        String obstacle = components.gate().obstacleTo(change);
+        if (obstacle != null && leadership.role().role() == RoleChange.Kind.LEADER) {
+          reject(ticket, new Refusal.ChangeInProgress(obstacle));
+          return;
+        }
+      }
       case Event.Unreachable(int peer) -> forwarded.disconnected(peer);
       case Event.Founded() -> {
         components.membership().finishBootstrap();
@@ -504,6 +514,7 @@ public final class EventLoop implements EventQueue {
       case Effect.Announce(RoleChange change) -> announce(change);
       case Effect.Configured configured -> {
         components.membership().configured(configured);
+        updateGate();
         calls.committed(components.membership().committed());
       }
       case Effect.Compact compact -> effects.add(compact);
@@ -526,6 +537,20 @@ public final class EventLoop implements EventQueue {
         onFatal.accept(cause);
       }
     }
+  }
+
+  /// Called before the start, and before anything is sent under another configuration.
+  public void updateGate() {
+    Configuration effective = components.membership().effective();
+    Configuration committed = components.membership().committed();
+    components
+        .gate()
+        .configured(
+            raft.incarnation(),
+            effective.index(),
+            effective.membership(),
+            committed.index(),
+            committed.membership());
   }
 
   private void apply(List<Entry> entries) {
@@ -691,7 +716,9 @@ public final class EventLoop implements EventQueue {
         new NodeStatus.Load(
             executor.backlog(), calls.size(), components.applier().waitingReaders(), raft.load()),
         components.membership().effective(),
-        components.membership().isRemoved() || raft.isRemoved(),
+        components.membership().isRemoved()
+            || raft.isRemoved()
+            || (role.leader() == 0 && components.gate().isRejectedAsRemoved()),
         components.snapshots().status(),
         components.applier().capacity());
   }

@@ -17,8 +17,8 @@ public final class SupportedVersions {
   /// How the limit begins that a node names when it rejects a command for the cluster's version.
   public static final String LIMIT = "cluster version";
 
-  /// Version 2 records the cluster version in configurations.
-  private static final int ENGINE = 2;
+  /// Version 2 records the cluster version in configurations, and version 3 the cluster's identity.
+  private static final int ENGINE = 3;
 
   private final StateMachine machine;
   private final ClusterVersion newest;

@@ -80,6 +80,19 @@ public interface MetaStore {
   /// @throws StorageException if the disk operation fails
   default void recordVersion(ClusterVersion version) throws StorageException {}
 
+  /// The number last passed to [#setClusterIdentity], or 0. Called at startup.
+  default long clusterIdentity() {
+    return 0;
+  }
+
+  /// Durably stores the number that distinguishes the node's cluster from others with the same
+  /// cluster id. Called by the node's log thread while [#clusterIdentity] is 0. With the default,
+  /// which stores nothing, a restarted node that has no snapshot yet may follow another cluster.
+  ///
+  /// @param identity not 0
+  /// @throws StorageException if the disk operation fails
+  default void setClusterIdentity(long identity) throws StorageException {}
+
   /// Whether the node is drained. Called at startup.
   default boolean isDrained() {
     return false;

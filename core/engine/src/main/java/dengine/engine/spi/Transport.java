@@ -1,10 +1,12 @@
 package dengine.engine.spi;
 
+import dengine.engine.identity.Gatekeeper;
 import dengine.raft.Message;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Carries messages between the nodes of a cluster. Best effort: a message may be lost, and a loss
 /// that the transport notices is reported by [Receiver#unreachable].
@@ -27,6 +29,14 @@ public interface Transport extends AutoCloseable {
   ///
   /// @param own supplies the current capacity; cheap and thread-safe
   default void announce(Supplier<Capacity> own) {}
+
+  /// Makes the transport state this node's credentials to its peers, and check theirs. Called once,
+  /// before [#start]. A transport that ignores this relies on cluster ids and node ids alone.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  default void guard(Gatekeeper gate) {}
 
   /// The largest command that this transport can deliver to a peer, in bytes. The node rejects
   /// larger ones, because an entry that cannot be replicated would block all writes after it.

@@ -267,7 +267,8 @@ public class InterleavedEventLoopTest {
               threads,
               this,
               0,
-              self));
+              self),
+          new GateHost(self, threads).newGate(1, memory, "", Duration.ofSeconds(1)));
     }
 
     final void submit(Function<Completion, PendingCall> call) {

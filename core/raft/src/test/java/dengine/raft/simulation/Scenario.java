@@ -167,6 +167,24 @@ public final class Scenario {
     return passes(RaftOptions.DEFAULT.heartbeatInterval()).looksAtClock(leader).deliversAll();
   }
 
+  /// The leader sends heartbeats until a member that has stopped responding can be replaced, which
+  /// the next introduction of a new disk then does.
+  public Scenario beatsUntilSilent(int leader, int member) {
+    long patience = 2 * RaftOptions.DEFAULT.electionTimeout().toNanos();
+    long beat = RaftOptions.DEFAULT.heartbeatInterval().toNanos();
+    long heard =
+        raft(leader).peers().stream()
+            .filter(peer -> peer.id() == member)
+            .findFirst()
+            .orElseThrow()
+            .lastContact();
+    cuts(member, leader);
+    while (now - heard < patience + beat) {
+      beats(leader);
+    }
+    return heals();
+  }
+
   // Requests
 
   public Scenario proposes(int id, String... values) {

@@ -33,6 +33,7 @@ import dengine.raft.RoleChange;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// The service `dengine.v1.Admin`: reports how this node sees itself and its peers, and carries out
@@ -47,6 +48,7 @@ public record AdminService(
     String machine,
     Supplier<NodeStatus> status,
     Supplier<ReplicaStatus> replicas,
+    LongSupplier clusterIdentity,
     Supplier<ServiceActivity> activity,
     Runnable drained,
     Supplier<List<StatusResponse>> statusParts)
@@ -169,6 +171,7 @@ public record AdminService(
         StatusResponse.newBuilder()
             .setId(node.id())
             .setClusterId(node.clusterId())
+            .setClusterIdentity(clusterIdentity.getAsLong())
             .setStateMachine(machine)
             .setRole(role(node.role()))
             .setTerm(node.term())

@@ -29,11 +29,7 @@ import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -48,9 +44,6 @@ public final class JoinClient {
 
   private static final System.Logger LOGGER = System.getLogger(JoinClient.class.getName());
   private static final Duration LONGEST_CALL = Duration.ofSeconds(5);
-
-  /// A probe is not retried, and runs in a JVM that has only just started.
-  private static final Duration LONGEST_PROBE = Duration.ofSeconds(10);
 
   private static final long FIRST_WAIT_MILLIS = 50;
   private static final int MAX_DOUBLINGS = 5;
@@ -82,9 +75,6 @@ public final class JoinClient {
       members = Map.copyOf(members);
     }
   }
-
-  /// A node that has data, and what it reports about its cluster.
-  public record Found(int node, Cluster cluster) {}
 
   private JoinClient(List<String> seeds, PeerSecurity security, Duration timeout) {
     this.security = security;
@@ -132,51 +122,6 @@ public final class JoinClient {
             });
   }
 
-  /// Asks all addresses once, at the same time, for a cluster that has been bootstrapped.
-  ///
-  /// @return the first node in the list that responds and has data
-  /// @throws InvalidRequestException if that cluster runs another kind of state machine
-  /// @throws ClusterUnavailableException if a node responds, but denies this one access
-  public static Optional<Found> findExisting(
-      List<String> addresses, PeerSecurity security, String machine) {
-    Executor threads = task -> Thread.ofPlatform().daemon().name("dengine-search").start(task);
-    List<CompletableFuture<Optional<Found>>> responses =
-        addresses.stream()
-            .map(one -> CompletableFuture.supplyAsync(() -> probe(one, security, machine), threads))
-            .toList();
-    try {
-      return responses.stream().map(CompletableFuture::join).flatMap(Optional::stream).findFirst();
-    } catch (CompletionException failure) {
-      throw failure.getCause() instanceof RuntimeException cause ? cause : failure;
-    }
-  }
-
-  private static Optional<Found> probe(String address, PeerSecurity security, String machine) {
-    ManagedChannel channel = null;
-    try {
-      channel = security.channelTo(address, 0).build();
-      Deadline longest = Deadline.after(LONGEST_PROBE.toNanos(), TimeUnit.NANOSECONDS);
-      StatusResponse status = status(channel, longest);
-      return status.getLastIndex() == 0
-          ? Optional.empty()
-          : Optional.of(new Found(status.getId(), cluster(channel, status, machine, longest)));
-    } catch (StatusRuntimeException failure) {
-      Status.Code code = failure.getStatus().getCode();
-      if (code == Status.Code.PERMISSION_DENIED || code == Status.Code.UNAUTHENTICATED) {
-        throw new ClusterUnavailableException(
-            "cannot tell whether a cluster exists: "
-                + address
-                + " said: "
-                + text(failure.getStatus()));
-      }
-      return Optional.empty();
-    } finally {
-      if (channel != null) {
-        channel.shutdownNow();
-      }
-    }
-  }
-
   /// Joins the cluster. Returns when the node is a member.
   ///
   /// @param seeds `host:port` of members
@@ -218,13 +163,13 @@ public final class JoinClient {
         .retry("joining", (channel, longest) -> ask(channel, request, longest));
   }
 
-  private static StatusResponse status(ManagedChannel channel, Deadline longest) {
+  static StatusResponse status(ManagedChannel channel, Deadline longest) {
     return AdminGrpc.newBlockingStub(channel)
         .withDeadline(longest)
         .status(StatusRequest.getDefaultInstance());
   }
 
-  private static Cluster cluster(
+  static Cluster cluster(
       ManagedChannel channel, StatusResponse status, String machine, Deadline longest) {
     JoinRequests.requireSameMachine(machine, status.getStateMachine());
     ClusterMembership members =

@@ -45,6 +45,10 @@ public record WireError(Failure failure, boolean inBody, Status.Code status) {
   public static final Metadata.Key<byte[]> FAILURE_TRAILER =
       Metadata.Key.of("dengine-failure-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
+  /// The trailer with which a node that is still starting says that it has no data.
+  public static final Metadata.Key<String> NO_DATA_TRAILER =
+      Metadata.Key.of("dengine-no-data", Metadata.ASCII_STRING_MARSHALLER);
+
   public static WireError of(Throwable failure) {
     Throwable cause = unwrap(failure);
     if (cause instanceof StorageException) {

@@ -27,6 +27,11 @@ interface Connection {
 
     /// The attempt failed, or the connection broke.
     void lost(Connection from, String why);
+
+    /// The peer has rejected this node's credentials.
+    default void rejected(Connection from, String why) {
+      lost(from, why);
+    }
   }
 
   /// Starts the attempt. Its outcome is reported to the owner.

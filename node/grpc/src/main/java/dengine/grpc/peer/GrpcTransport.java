@@ -1,6 +1,7 @@
 package dengine.grpc.peer;
 
 import com.google.common.base.Throwables;
+import dengine.engine.identity.Gatekeeper;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
@@ -72,6 +73,7 @@ public final class GrpcTransport implements Transport {
   private final PeerLinks peerLinks = new PeerLinks(this::link);
   private final List<Supplier<StatusResponse>> statusParts = new CopyOnWriteArrayList<>();
   private volatile String advertised = "";
+  private volatile @Nullable Gatekeeper gate;
   private volatile boolean sharesThread;
   private final DialledChannels dialled = new DialledChannels();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -199,6 +201,11 @@ public final class GrpcTransport implements Transport {
   /// Adds fields to the status that this port serves. The supplier must not block.
   public void addToStatus(Supplier<StatusResponse> part) {
     statusParts.add(part);
+  }
+
+  /// Adds warnings that come and go to the status that this port serves.
+  public void addWarnings(Supplier<List<String>> current) {
+    addToStatus(() -> StatusResponse.newBuilder().addAllWarnings(current.get()).build());
   }
 
   /// Adds warnings about the node's settings to the status that this port serves.
@@ -330,6 +337,12 @@ public final class GrpcTransport implements Transport {
   }
 
   @Override
+  public void guard(Gatekeeper checks) {
+    gate = checks;
+    peerService.guard(checks);
+  }
+
+  @Override
   public void start(Receiver messages) {
     peerService.start(messages);
     peerLinks.start(messages);
@@ -341,7 +354,7 @@ public final class GrpcTransport implements Transport {
     Connection.Factory factory =
         (target, failures, owner) ->
             new PeerConnection(
-                target, security.tls(failures), handshake, advertised, options, loop, owner);
+                target, security.tls(failures), handshake, advertised, gate, options, loop, owner);
     return new PeerLink(
         id, address, () -> secondAddress(id, address.get()), options, loop, factory, messages, log);
   }

@@ -1,5 +1,8 @@
 package dengine.grpc.peer;
 
+import dengine.engine.identity.Credentials;
+import dengine.engine.identity.Gatekeeper;
+import dengine.engine.identity.Rejection;
 import dengine.engine.spi.Capacity;
 import dengine.net.Address;
 import dengine.net.Lookup;
@@ -7,6 +10,7 @@ import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslContext;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -27,11 +31,16 @@ final class PeerConnection implements Connection {
   private final @Nullable SslContext tls;
   private final Handshake handshake;
   private final String ownAddress;
+  private final @Nullable Gatekeeper gate;
   private final TransportOptions options;
   private final EventLoop loop;
   private final Owner owner;
 
   private volatile @Nullable PacketStream stream;
+
+  /// The credentials that the peer has last been sent.
+  private volatile @Nullable Credentials stated;
+
   private boolean accepted;
   private volatile boolean closed;
 
@@ -42,11 +51,13 @@ final class PeerConnection implements Connection {
 
   /// @param tls null for a plaintext connection
   /// @param ownAddress where this node listens; empty to say nothing
+  /// @param gate null to state no credentials
   PeerConnection(
       String address,
       @Nullable SslContext tls,
       Handshake handshake,
       String ownAddress,
+      @Nullable Gatekeeper gate,
       TransportOptions options,
       EventLoop loop,
       Owner owner) {
@@ -54,6 +65,7 @@ final class PeerConnection implements Connection {
     this.tls = tls;
     this.handshake = handshake;
     this.ownAddress = ownAddress;
+    this.gate = gate;
     this.options = options;
     this.loop = loop;
     this.owner = owner;
@@ -98,14 +110,24 @@ final class PeerConnection implements Connection {
   public void send(Packet packet) {
     PacketStream current = stream;
     if (current != null && !closed) {
+      if (gate != null && !hasStatedCredentials()) {
+        Credentials own = gate.own();
+        current.send(CredentialsNotice.packet(own));
+        stated = own;
+      }
       current.send(packet);
     }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // it is called for every packet
+  private boolean hasStatedCredentials() {
+    return gate == null || gate.own() == stated;
   }
 
   @Override
   public boolean maySendAtOnce() {
     PacketStream current = stream;
-    return current != null && current.maySendAtOnce();
+    return current != null && current.maySendAtOnce() && hasStatedCredentials();
   }
 
   @Override
@@ -217,7 +239,16 @@ final class PeerConnection implements Connection {
 
     @Override
     public void ended(String why) {
-      onLoop(() -> owner.lost(PeerConnection.this, why));
+      onLoop(
+          () -> {
+            Optional<Rejection> rejection = CredentialsNotice.rejectionIn(why);
+            if (rejection.isPresent() && gate != null && !closed) {
+              gate.rejectedBy(handshake.to(), rejection.get());
+              owner.rejected(PeerConnection.this, why);
+            } else {
+              owner.lost(PeerConnection.this, why);
+            }
+          });
     }
   }
 }

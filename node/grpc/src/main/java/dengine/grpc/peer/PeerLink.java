@@ -43,6 +43,9 @@ final class PeerLink implements Connection.Owner {
   /// The peer's address when this link last looked.
   private @Nullable String known;
 
+  /// The address at which the last attempt was rejected; null if it was not.
+  private @Nullable String rejectedAt;
+
   private volatile @Nullable String connectedTo;
   private volatile @Nullable Connection connection;
 
@@ -125,7 +128,13 @@ final class PeerLink implements Connection.Owner {
 
   /// Makes the next attempt now if one is scheduled: the peer has just connected to this node.
   void reconnectNow() {
-    onLoop(this::connectNow);
+    onLoop(
+        () -> {
+          // Two nodes that reject each other would otherwise reconnect without a pause.
+          if (rejectedAt == null) {
+            connectNow();
+          }
+        });
   }
 
   private void connectNow() {
@@ -180,7 +189,9 @@ final class PeerLink implements Connection.Owner {
     }
     known = current;
     String other = fallback.get();
-    String target = other != null && failures % 2 == 1 ? other : current;
+    boolean triesOther = rejectedAt == null ? failures % 2 == 1 : rejectedAt.equals(current);
+    String target = other != null && triesOther ? other : current;
+    rejectedAt = null;
     sendQueue.setAccepting(true);
     address = target;
     Connection attempt = factory.create(target, failures, this);
@@ -210,6 +221,14 @@ final class PeerLink implements Connection.Owner {
   }
 
   @Override
+  public void rejected(Connection from, String why) {
+    if (from.equals(connection)) {
+      rejectedAt = address;
+      lost(from, why);
+    }
+  }
+
+  @Override
   public void lost(Connection from, String why) {
     if (!from.equals(connection) || closed) {
       return;
@@ -227,7 +246,8 @@ final class PeerLink implements Connection.Owner {
   }
 
   private long backoffNanos() {
-    long maxDelay = Math.min(RECONNECT_MIN_NANOS << Math.min(failures, 20), RECONNECT_MAX_NANOS);
+    int doublings = rejectedAt == null ? Math.min(failures, 20) : 20;
+    long maxDelay = Math.min(RECONNECT_MIN_NANOS << doublings, RECONNECT_MAX_NANOS);
     return maxDelay / 2 + ThreadLocalRandom.current().nextLong(maxDelay / 2 + 1);
   }
 

@@ -1,5 +1,8 @@
 package dengine.grpc.peer;
 
+import dengine.engine.identity.Credentials;
+import dengine.engine.identity.Gatekeeper;
+import dengine.engine.identity.Rejection;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Transport.Receiver;
 import dengine.grpc.call.Calls;
@@ -12,7 +15,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,6 +38,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
   private final Set<Incoming> open = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Receiver receiver;
   private volatile Supplier<Capacity> capacity = () -> Capacity.UNLIMITED;
+  private volatile @Nullable Gatekeeper gate;
   private volatile IntConsumer peerLeft = unused -> {};
   private volatile boolean closed;
 
@@ -63,6 +66,11 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
   /// Sets what peers are told with each echo.
   void announce(Supplier<Capacity> own) {
     capacity = own;
+  }
+
+  /// Sets what checks the credentials of peers.
+  void guard(Gatekeeper checks) {
+    gate = checks;
   }
 
   /// Sets what receives the id of each peer whose connection has ended.
@@ -153,6 +161,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
     private final Receiver messages;
     private volatile @Nullable String address;
     private volatile boolean hasLed;
+    private Credentials sender = Credentials.ABSENT;
     private boolean ended;
 
     Incoming(ServerCall<byte[], byte[]> call, int from, Receiver messages) {
@@ -185,9 +194,11 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
 
     /// Delivers the messages of a packet, and keeps nothing of its buffer.
     void onPacket(ByteBuffer packet) {
-      List<Message> received;
+      Gatekeeper checks = gate;
       try {
-        received = PeerCodec.decode(packet);
+        for (Message message : PeerCodec.decode(packet)) {
+          take(message, checks);
+        }
       } catch (MalformedPacketException e) {
         log.warn(
             "malformed " + from,
@@ -195,18 +206,26 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
         end(Status.DATA_LOSS.withDescription("malformed packet: " + e.getMessage()));
         return;
       }
-      boolean echo = PeerCodec.asksForEcho(packet);
-      for (Message message : received) {
-        if (AddressNotice.isCarriedBy(message)) {
-          address = AddressNotice.read(message);
-          continue;
-        }
+      Rejection rejection = checks == null ? null : checks.check(from, sender);
+      if (rejection == null) {
+        next(PeerCodec.asksForEcho(packet));
+      } else {
+        end(CredentialsNotice.status(rejection));
+      }
+    }
+
+    private void take(Message message, @Nullable Gatekeeper checks)
+        throws MalformedPacketException {
+      if (CredentialsNotice.isCarriedBy(message)) {
+        sender = CredentialsNotice.read(message);
+      } else if (AddressNotice.isCarriedBy(message)) {
+        address = AddressNotice.read(message);
+      } else if (checks == null || checks.admits(from, sender, message)) {
         if (!hasLed && message instanceof Message.Heartbeat) {
           hasLed = true;
         }
         messages.received(from, message);
       }
-      next(echo);
     }
 
     private synchronized void next(boolean echo) {

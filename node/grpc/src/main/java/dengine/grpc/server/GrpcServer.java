@@ -168,6 +168,12 @@ public final class GrpcServer {
     http.expect(more);
   }
 
+  /// Tells callers during the start that the node has no data. Without it, a node that searches for
+  /// its cluster would wait for this one, which may be searching too.
+  public void declareEmpty() {
+    services.declareEmpty();
+  }
+
   /// Adds this error to the `UNIMPLEMENTED` status of calls to unknown services, so that clients
   /// report it instead of retrying.
   public void rejectOtherCalls(WireError why) {

@@ -21,6 +21,7 @@ final class RegisteredServices extends HandlerRegistry {
 
   private final MutableHandlerRegistry registered = new MutableHandlerRegistry();
   private volatile boolean incomplete;
+  private volatile boolean isEmpty;
   private volatile @Nullable WireError rejection;
 
   void register(ServerServiceDefinition service) {
@@ -30,6 +31,11 @@ final class RegisteredServices extends HandlerRegistry {
   /// Sets whether more services will be registered.
   void expectMore(boolean more) {
     incomplete = more;
+  }
+
+  /// Makes the responses during the start say that the node has no data.
+  void declareEmpty() {
+    isEmpty = true;
   }
 
   /// Sets the error that explains why other services are not offered.
@@ -53,7 +59,11 @@ final class RegisteredServices extends HandlerRegistry {
     }
     if (startingUp) {
       Status starting = Status.UNAVAILABLE.withDescription("the node is starting; try again");
-      return failing(name, starting, new Metadata());
+      Metadata trailers = new Metadata();
+      if (isEmpty) {
+        trailers.put(WireError.NO_DATA_TRAILER, "true");
+      }
+      return failing(name, starting, trailers);
     }
     WireError why = rejection;
     return why == null

@@ -44,7 +44,7 @@ public final class ClientServices implements AutoCloseable {
             port.disconnect(),
             () -> isRepairing(members));
     port.requests().includeWatches(watches::count);
-    this.sessions = new SessionService(pipelines, new SessionCommands(options), port);
+    this.sessions = new SessionService(pipelines, new SessionCommands(options), members);
     CallerAware users = members.member.users();
     if (users != null) {
       users.whenRulesChange(() -> sessions.rulesChanged(users::rules));
@@ -54,7 +54,7 @@ public final class ClientServices implements AutoCloseable {
         Stream.of(
                 intercept(
                     RaftClientServiceGrpc.bindService(original), new EarlyHeadersInterceptor()),
-                new WatchesService(pipelines, watches, port.identity()).bindService(),
+                new WatchesService(pipelines, watches, members).bindService(),
                 sessions.bindService())
             .map(one -> intercept(one, new RemoteAddressInterceptor()))
             .map(members.callers::guard)

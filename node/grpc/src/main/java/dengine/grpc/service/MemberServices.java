@@ -39,6 +39,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -53,12 +54,25 @@ public final class MemberServices implements AutoCloseable {
   /// @param status this node's view of itself; called on any thread
   /// @param replicas this node's view of the members' versions and states; called on any thread
   /// @param users the key-value store's users; null for a state machine that has none
+  /// @param clusterIdentity 0 while the node knows none; called on any thread
   public record Member(
       Admin admin,
       Lifecycle lifecycle,
       Supplier<NodeStatus> status,
       Supplier<ReplicaStatus> replicas,
-      @Nullable CallerAware users) {}
+      @Nullable CallerAware users,
+      LongSupplier clusterIdentity) {
+
+    /// A member of a cluster without an identity.
+    public Member(
+        Admin admin,
+        Lifecycle lifecycle,
+        Supplier<NodeStatus> status,
+        Supplier<ReplicaStatus> replicas,
+        @Nullable CallerAware users) {
+      this(admin, lifecycle, status, replicas, users, () -> 0);
+    }
+  }
 
   /// What the services need from the port, which a simulation replaces.
   ///
@@ -107,6 +121,7 @@ public final class MemberServices implements AutoCloseable {
             port.machine(),
             member.status(),
             member.replicas(),
+            member.clusterIdentity(),
             port.requests()::activity,
             lifecycle::drainChanged,
             port.statusParts());

@@ -17,13 +17,15 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Translates between the messages of `service.proto` and a [RemoteService], and audits and counts
 /// each request. Sessions and plain gRPC calls share it. Thread-safe.
-record ServiceCalls(RemoteService service, ServiceOptions options, long clusterId) {
+record ServiceCalls(
+    RemoteService service, ServiceOptions options, long clusterId, LongSupplier clusterIdentity) {
 
   /// The name of a request's record. The rest may be confidential, so it is never logged.
   private static final Pattern NAME = Pattern.compile("\\s*+\\{\\s*+\"([^\"]{1,100})");
@@ -103,7 +105,10 @@ record ServiceCalls(RemoteService service, ServiceOptions options, long clusterI
   }
 
   EventPage write(Events events) {
-    EventPage.Builder page = EventPage.newBuilder().setClusterId(clusterId);
+    EventPage.Builder page =
+        EventPage.newBuilder()
+            .setClusterId(clusterId)
+            .setClusterIdentity(clusterIdentity.getAsLong());
     long number = events.after();
     for (byte[] json : events.values()) {
       page.addEvents(

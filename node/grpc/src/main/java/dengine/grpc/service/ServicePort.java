@@ -34,8 +34,10 @@ public final class ServicePort implements AutoCloseable {
     service.open();
     MemberServices.Port port = members.port;
     var pipelines = new RequestPipelines(new WithoutKeys(service), options, port.requests());
-    var calls = new ServiceCalls(service, options, port.identity().clusterId());
-    this.sessions = new SessionService(pipelines, new SessionCommands(options, calls), port);
+    var calls =
+        new ServiceCalls(
+            service, options, port.identity().clusterId(), members.member.clusterIdentity());
+    this.sessions = new SessionService(pipelines, new SessionCommands(options, calls), members);
     this.forClients =
         Stream.of(new ServiceRpcs(pipelines, calls, port).bindService(), sessions.bindService())
             .map(one -> intercept(one, new RemoteAddressInterceptor()))

@@ -20,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,19 +34,37 @@ final class SessionService extends SessionImplBase {
   private final SessionCommands commands;
   private final ServiceOptions options;
   private final MemberServices.Port port;
+  private final LongSupplier clusterIdentity;
   private final Set<SessionStream> open = ConcurrentHashMap.newKeySet();
-  private @Nullable Future<?> reassurance;
+
+  /// The open sessions that began before this node knew its cluster's identity.
+  private final Set<SessionStream> uninformed = ConcurrentHashMap.newKeySet();
+
+  private volatile @Nullable Future<?> reassurance;
   private volatile boolean closing;
 
-  SessionService(RequestPipelines pipelines, SessionCommands commands, MemberServices.Port port) {
+  SessionService(RequestPipelines pipelines, SessionCommands commands, MemberServices members) {
     this.pipelines = pipelines;
     this.commands = commands;
     this.options = commands.options();
-    this.port = port;
+    this.port = members.port;
+    this.clusterIdentity = members.member.clusterIdentity();
     if (port.network() instanceof ScheduledExecutorService timer) {
       reassurance =
           timer.scheduleWithFixedDelay(
-              this::reassure, REASSURANCE_MILLIS, REASSURANCE_MILLIS, TimeUnit.MILLISECONDS);
+              this::tick, REASSURANCE_MILLIS, REASSURANCE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void tick() {
+    reassure();
+    uninformed.retainAll(open);
+    long identity = clusterIdentity.getAsLong();
+    if (identity != 0) {
+      for (SessionStream session : uninformed) {
+        uninformed.remove(session);
+        session.announce(identity);
+      }
     }
   }
 
@@ -68,8 +87,7 @@ final class SessionService extends SessionImplBase {
         own.forCall()
             .submit(new Request.FindLeader())
             .whenComplete(
-                (leader, failure) ->
-                    session.welcome(welcome(failure == null ? leader : Optional.empty())));
+                (leader, failure) -> welcome(session, failure == null ? leader : Optional.empty()));
     if (closing) {
       session.drain();
     }
@@ -93,17 +111,21 @@ final class SessionService extends SessionImplBase {
     }
   }
 
-  private Welcome welcome(Optional<Leader> leader) {
+  private void welcome(SessionStream session, Optional<Leader> leader) {
     Welcome.Builder welcome =
         Welcome.newBuilder()
             .setClusterId(port.identity().clusterId())
+            .setClusterIdentity(clusterIdentity.getAsLong())
             .setNodeId(port.identity().nodeId())
             .setAppliedIndex(commands.appliedIndex())
             .setMaxInFlight(options.maxInFlight())
             .setMaxRequestBytes(port.maxRequestBytes())
             .setMaxValueBytes(options.maxValueBytes());
     leader.ifPresent(known -> welcome.setLeaderId(known.id()).setLeaderAddress(known.address()));
-    return welcome.build();
+    session.welcome(welcome.build());
+    if (welcome.getClusterIdentity() == 0 && reassurance != null) {
+      uninformed.add(session);
+    }
   }
 
   /// Drains every session: in-flight commands finish, new ones are rejected.

@@ -93,6 +93,9 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   /// Whether a message is due even if it is empty.
   private volatile boolean reassuring;
 
+  /// The identity of the cluster if the client has yet to be told; otherwise 0.
+  private volatile long identityDue;
+
   // Owned by the task.
   private final Queue<Command> waiting = new ArrayDeque<>();
   private long waitingBytes;
@@ -138,6 +141,12 @@ final class SessionStream implements StreamObserver<SessionRequest> {
   /// Sets the first message of the session.
   void welcome(Welcome first) {
     welcome = first;
+    requestRun();
+  }
+
+  /// Tells the client the cluster's identity, which its welcome lacked. Called at most once.
+  void announce(long clusterIdentity) {
+    identityDue = clusterIdentity;
     requestRun();
   }
 
@@ -348,6 +357,10 @@ final class SessionStream implements StreamObserver<SessionRequest> {
       }
       response.setPong(pong);
       pong = 0;
+      if (identityDue != 0) {
+        response.setClusterIdentity(identityDue);
+        identityDue = 0;
+      }
       if (reassuring) {
         reassuring = false;
         reassuranceDue = false;
@@ -393,7 +406,9 @@ final class SessionStream implements StreamObserver<SessionRequest> {
 
   private boolean hasSomethingToSend() {
     // The welcome comes first: clients rely on it.
-    return welcomed ? pong != 0 || reassuring || !completed.isEmpty() : welcome != null;
+    return welcomed
+        ? pong != 0 || reassuring || identityDue != 0 || !completed.isEmpty()
+        : welcome != null;
   }
 
   /// An in-flight command. It completes on any thread; the task writes its reply.

@@ -23,6 +23,7 @@ import dengine.proto.v1.WatchesGrpc.WatchesImplBase;
 import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /// The service `dengine.v1.Watches`: the watches of `GrpcClient`.
 final class WatchesService extends WatchesImplBase {
@@ -31,10 +32,12 @@ final class WatchesService extends WatchesImplBase {
   private final KeyWatches watches;
   private final WatchKeysResponses format;
 
-  WatchesService(RequestPipelines pipelines, KeyWatches watches, MetaStore.Identity identity) {
+  WatchesService(RequestPipelines pipelines, KeyWatches watches, MemberServices members) {
     this.pipelines = pipelines;
     this.watches = watches;
-    this.format = new WatchKeysResponses(identity, pipelines);
+    this.format =
+        new WatchKeysResponses(
+            members.port.identity(), members.member.clusterIdentity(), pipelines);
   }
 
   @Override
@@ -80,7 +83,8 @@ final class WatchesService extends WatchesImplBase {
 
   /// @param identity sent in the first message
   /// @param pipelines for asking whether there is a leader
-  private record WatchKeysResponses(MetaStore.Identity identity, RequestPipelines pipelines)
+  private record WatchKeysResponses(
+      MetaStore.Identity identity, LongSupplier clusterIdentity, RequestPipelines pipelines)
       implements KeyWatches.EventFormat<WatchKeysResponse> {
 
     @Override
@@ -97,6 +101,7 @@ final class WatchesService extends WatchesImplBase {
               Begun.newBuilder()
                   .setRevision(revision)
                   .setClusterId(identity.clusterId())
+                  .setClusterIdentity(clusterIdentity.getAsLong())
                   .setNodeId(identity.nodeId()))
           .build();
     }

@@ -2,13 +2,16 @@ package dengine.grpc.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.fixtures.TestPorts;
 import dengine.fixtures.fake.FakeAdmin;
 import dengine.fixtures.fake.FakeLifecycle;
 import dengine.fixtures.fake.FakeStore;
+import dengine.grpc.admin.ClusterSearch;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.fake.FakeNode;
 import dengine.grpc.fake.FakeService;
 import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.peer.TransportOptions;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AdminGrpc.AdminBlockingStub;
@@ -22,6 +25,8 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -48,6 +53,22 @@ final class StartingNodeTest {
   void close() {
     channel.shutdownNow();
     transport.close();
+  }
+
+  @Test
+  void aSearchForTheClusterIsUndecidedUntilTheNodeSaysThatItIsEmpty() {
+    transport.server().expectServices(true);
+    List<String> addresses = List.of(TestPorts.address(), transport.address());
+    assertThat(ClusterSearch.run(addresses, PeerSecurity.OFF, "", Duration.ZERO).undecided())
+        .singleElement()
+        .asString()
+        .contains(transport.address(), "starting");
+
+    transport.server().declareEmpty();
+
+    ClusterSearch.Result result = ClusterSearch.run(addresses, PeerSecurity.OFF, "", Duration.ZERO);
+    assertThat(result.isDecided()).isTrue();
+    assertThat(result.found()).isEmpty();
   }
 
   @Test

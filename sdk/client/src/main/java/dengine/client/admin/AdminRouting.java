@@ -12,6 +12,7 @@ import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
 import dengine.client.ClientLoop;
 import dengine.client.connection.Backoff;
+import dengine.client.connection.ClusterKey;
 import dengine.client.connection.LeaderRouting;
 import dengine.client.connection.WireErrors;
 import dengine.proto.v1.AdminGrpc;
@@ -20,6 +21,7 @@ import dengine.proto.v1.ClusterMember;
 import dengine.proto.v1.ListMembersRequest;
 import dengine.proto.v1.Membership;
 import dengine.proto.v1.StatusRequest;
+import dengine.proto.v1.StatusResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -136,20 +138,20 @@ public final class AdminRouting {
   ///
   /// @throws ClusterUnavailableException if it does not, or does not respond
   void requireSameCluster(ManagedChannel channel, String address, long end) {
-    long clusterId;
+    StatusResponse status;
     try {
-      clusterId =
+      status =
           within(AdminGrpc.newBlockingStub(channel), end, PROBE_NANOS)
-              .status(StatusRequest.getDefaultInstance())
-              .getClusterId();
+              .status(StatusRequest.getDefaultInstance());
     } catch (StatusRuntimeException e) {
       throw WireErrors.toException(e, false);
     }
-    if (!await(routing.query(all -> all.isSameCluster(address, clusterId)), end)) {
+    ClusterKey its = new ClusterKey(status.getClusterId(), status.getClusterIdentity());
+    if (!await(routing.query(all -> all.mayBeSameCluster(address, its)), end)) {
       throw new ClusterUnavailableException(
           address
               + " belongs to cluster "
-              + Long.toHexString(clusterId)
+              + its
               + ", but the servers that responded earlier belong to another: specify the"
               + " addresses of one cluster only");
     }
@@ -210,6 +212,11 @@ public final class AdminRouting {
   void backOff(int failures, long end) throws InterruptedException {
     long wait = RETRY.nanos(failures, loop);
     TimeUnit.NANOSECONDS.sleep(Math.max(0, Math.min(wait, end - loop.nanoTime())));
+  }
+
+  /// See [LeaderRouting#replacements].
+  int replacements() {
+    return routing.replacements();
   }
 
   ClientLoop loop() {

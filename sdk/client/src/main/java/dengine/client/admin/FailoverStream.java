@@ -37,6 +37,9 @@ final class FailoverStream<M> implements Admin.Watching {
     /// @param leave ends the stream on this server, and continues on another one
     void onMessage(M message, Runnable leave);
 
+    /// The next messages are from a new cluster, whose indexes and terms may be lower.
+    void onClusterReplaced();
+
     /// No server responds.
     default void onUnreachable() {}
 
@@ -52,6 +55,9 @@ final class FailoverStream<M> implements Admin.Watching {
   /// Held while a listener runs, so that [#close] can wait for it. A monitor would pin the waiting
   /// virtual thread on Java 21.
   private final Lock listening = new ReentrantLock();
+
+  /// Owned by the stream's thread.
+  private int replacements;
 
   private volatile boolean closed;
   private volatile @Nullable ManagedChannel channel;
@@ -116,6 +122,10 @@ final class FailoverStream<M> implements Admin.Watching {
     boolean any = false;
     try {
       servers.requireSameCluster(connected, address, end);
+      if (replacements != servers.replacements()) {
+        replacements = servers.replacements();
+        observer.onClusterReplaced();
+      }
       // close() may have run before the channel was set, and so not have closed it.
       if (!closed) {
         Iterator<M> messages = observer.open(connected);

@@ -194,6 +194,11 @@ public record GrpcAdmin(AdminRouting servers, Duration deadline) implements Admi
     }
 
     @Override
+    public void onClusterReplaced() {
+      lastIndex = -1;
+    }
+
+    @Override
     public void onMessage(Membership message, Runnable leave) {
       ClusterMembership now = AdminMessages.membership(message);
       if (now.index() > lastIndex) {

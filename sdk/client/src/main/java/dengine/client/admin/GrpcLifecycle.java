@@ -123,6 +123,7 @@ public record GrpcLifecycle(
             Optional.empty(),
             OptionalLong.empty(),
             Optional.empty());
+    private long highestTerm;
     private boolean anyPassed;
     private @Nullable Future<?> leaving;
 
@@ -153,9 +154,15 @@ public record GrpcLifecycle(
         leaveLater(leave); // not again for each new candidate: the time counts from the first
       }
       // Another node may be behind the previous one.
-      if (now.term() >= last.term()) {
+      if (now.term() >= highestTerm) {
+        highestTerm = now.term();
         pass(now);
       }
+    }
+
+    @Override
+    public void onClusterReplaced() {
+      highestTerm = 0;
     }
 
     @Override

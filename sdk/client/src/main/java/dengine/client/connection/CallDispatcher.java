@@ -66,6 +66,9 @@ public final class CallDispatcher {
   /// because each response lets only a few of them proceed.
   private final Deque<PendingCall<?>> awaitingNumber = new ArrayDeque<>();
 
+  /// The last value of [LeaderRouting#replacements] that was acted on.
+  private int replacements;
+
   /// Why the session has not begun yet, for the writes that wait for it.
   private @Nullable RejectedException sessionRejection;
 
@@ -226,17 +229,34 @@ public final class CallDispatcher {
     return numbers.acknowledged(write);
   }
 
-  /// Whether the server that sent this welcome belongs to the client's cluster.
-  boolean isSameCluster(Endpoint endpoint, Welcome welcome) {
-    return routing.isSameCluster(endpoint.address, welcome.getClusterId());
+  /// See [LeaderRouting#isSameCluster].
+  boolean isSameCluster(Endpoint endpoint, ClusterKey its) {
+    return routing.isSameCluster(endpoint.address, its);
+  }
+
+  /// See [LeaderRouting#noteServerWithLeader].
+  void noteServerWithLeader(Endpoint endpoint, ClusterKey its) {
+    routing.noteServerWithLeader(endpoint.address, its);
   }
 
   /// The server accepted the session and takes commands.
   void ready(Endpoint endpoint, Welcome welcome) {
     routing.welcome(welcome);
-    numbers.welcomed(welcome.getClusterId(), welcome.getAppliedIndex());
+    if (replacements != routing.replacements()) {
+      replacements = routing.replacements();
+      leaveReplacedCluster();
+    }
+    numbers.applied(welcome.getAppliedIndex());
     discovery.start();
     routeWaiting();
+  }
+
+  /// The new cluster would apply a retry of a write that the old one may have applied.
+  private void leaveReplacedCluster() {
+    numbers.forgetAppliedIndex();
+    List<PendingCall<?>> retries = waiting.stream().filter(call -> call.sentBefore).toList();
+    waiting.removeIf(call -> call.sentBefore);
+    retries.forEach(call -> fail(call, PendingCall.broken("the cluster has been replaced since")));
   }
 
   /// The caller cancelled the call before it was sent.

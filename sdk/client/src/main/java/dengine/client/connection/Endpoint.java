@@ -66,6 +66,7 @@ final class Endpoint {
   private int maxRequestBytes;
   private int maxValueBytes;
   private long nextId;
+  private long clusterId;
 
   Endpoint(String address, ClientOptions options, ClientLoop loop, CallDispatcher owner) {
     this.address = address;
@@ -262,8 +263,11 @@ final class Endpoint {
     if (from != session) {
       return;
     }
-    if (!owner.isSameCluster(this, welcome)) {
-      lost(from, "it belongs to another cluster");
+    clusterId = welcome.getClusterId();
+    if (welcome.getLeaderId() != 0) {
+      owner.noteServerWithLeader(this, new ClusterKey(clusterId, welcome.getClusterIdentity()));
+    }
+    if (!requireSameCluster(from, welcome.getClusterIdentity())) {
       return;
     }
     failures = 0;
@@ -278,9 +282,19 @@ final class Endpoint {
     owner.ready(this, welcome);
   }
 
+  /// Returns false if it has closed the session.
+  private boolean requireSameCluster(SessionStream from, long identity) {
+    boolean same = owner.isSameCluster(this, new ClusterKey(clusterId, identity));
+    if (!same) {
+      lost(from, "it belongs to another cluster" + (identity == 0 ? ", or to none yet" : ""));
+    }
+    return same;
+  }
+
   /// The server sent a message, with or without replies.
   void received(SessionStream from, SessionResponse response) {
-    if (from != session) {
+    long identity = response.getClusterIdentity();
+    if (from != session || (identity != 0 && !requireSameCluster(from, identity))) {
       return;
     }
     suspect = false;

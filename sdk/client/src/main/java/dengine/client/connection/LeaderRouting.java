@@ -46,7 +46,10 @@ public final class LeaderRouting {
   /// Addresses of servers that belonged to the client's cluster.
   private final Set<String> own = new HashSet<>();
 
-  private long clusterId;
+  private ClusterKey cluster = ClusterKey.NONE;
+
+  /// Written by the event loop only.
+  private volatile int replacements;
 
   /// Since when servers of the cluster say that they belong to another one; 0 if none does.
   private long replacedSince;
@@ -181,16 +184,39 @@ public final class LeaderRouting {
   /// Whether a server belongs to the same cluster as the first one that responded. A list of
   /// addresses that mixes clusters must not spread one application's data over both.
   ///
-  /// A cluster that was restored from a backup is a new one at the old addresses. The client
-  /// switches to it when its servers say so, and no server of the old cluster has responded for a
-  /// while.
-  public boolean isSameCluster(String address, long itsClusterId) {
-    if (clusterId == 0 || (clusterId != itsClusterId && isReplaced(address))) {
-      clusterId = itsClusterId;
-      foreignServers.clear();
+  /// A cluster that was restored from a backup, or has formed again with empty disks, is a new one
+  /// at the old addresses. The client switches to it when its servers say so, and no server of the
+  /// old cluster has responded for a while.
+  public boolean isSameCluster(String address, ClusterKey its) {
+    return !cluster.isUndecided(its) && mayBeSameCluster(address, its);
+  }
+
+  /// A server that follows a leader and still states no identity belongs to a cluster without one,
+  /// such as a replacement that runs an earlier release.
+  void noteServerWithLeader(String address, ClusterKey its) {
+    if (cluster.isUndecided(its) && isReplaced(address)) {
+      switchTo(its);
     }
-    boolean ours = clusterId == itsClusterId;
+  }
+
+  private void switchTo(ClusterKey replacement) {
+    cluster = replacement;
+    replacements = replacements + 1;
+    foreignServers.clear();
+  }
+
+  /// Like [#isSameCluster], but accepts a server that does not know its cluster's identity yet. It
+  /// has no data, but an operator may want to ask it.
+  public boolean mayBeSameCluster(String address, ClusterKey its) {
+    if (cluster.isUndecided(its)) {
+      return true;
+    }
+    if (cluster.contradicts(its) && isReplaced(address)) {
+      switchTo(its);
+    }
+    boolean ours = !cluster.contradicts(its);
     if (ours) {
+      cluster = cluster.completedBy(its);
       own.add(address);
       replacedSince = 0;
     }
@@ -199,10 +225,16 @@ public final class LeaderRouting {
           System.Logger.Level.WARNING,
           "not used address={0} reason=\"it belongs to cluster {1}, the others to cluster {2}\"",
           address,
-          Long.toHexString(itsClusterId),
-          Long.toHexString(clusterId));
+          its,
+          cluster);
     }
     return ours;
+  }
+
+  /// How often the client has switched to a new cluster. Revisions, indexes and terms from before a
+  /// switch mean nothing after it. Any thread.
+  public int replacements() {
+    return replacements;
   }
 
   private boolean isReplaced(String address) {

@@ -73,8 +73,6 @@ final class WriteNumbers {
   /// The highest log index that a node of the service is known to have applied.
   private long appliedIndex;
 
-  private long clusterId;
-
   /// @param submit starts a call
   /// @param whenSettled called when the writes that wait for a session may ask again
   WriteNumbers(
@@ -139,13 +137,9 @@ final class WriteNumbers {
     return true;
   }
 
-  /// A node has accepted this client. The indexes of a cluster that it replaces mean nothing.
-  void welcomed(long itsClusterId, long itsAppliedIndex) {
-    if (clusterId != itsClusterId) {
-      clusterId = itsClusterId;
-      appliedIndex = 0;
-    }
-    applied(itsAppliedIndex);
+  /// The indexes of a cluster that has been replaced mean nothing.
+  void forgetAppliedIndex() {
+    appliedIndex = 0;
   }
 
   /// A node has applied this log index, so a command that is sent from now on comes after it.

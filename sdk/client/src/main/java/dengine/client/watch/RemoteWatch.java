@@ -15,6 +15,7 @@ import dengine.api.WatchOptions;
 import dengine.api.spi.BufferedWatch;
 import dengine.client.ClientLoop;
 import dengine.client.connection.Backoff;
+import dengine.client.connection.ClusterKey;
 import dengine.client.connection.Loops;
 import dengine.client.connection.WireErrors;
 import dengine.proto.v1.WatchKeysRequest;
@@ -71,8 +72,8 @@ final class RemoteWatch implements BufferedWatch.Source {
   private int failures;
   private int beginTimeouts;
 
-  /// The cluster that the watch's revisions belong to.
-  private long clusterId;
+  /// The value of [RemoteWatches#replacements] when the watch began.
+  private int replacements;
 
   /// Whether the buffer is full, and the stream closed until the application takes events.
   private boolean paused;
@@ -198,7 +199,8 @@ final class RemoteWatch implements BufferedWatch.Source {
   }
 
   private void onBegun(WatchStream from, Begun first) {
-    if (!owner.isSameCluster(from.address, first.getClusterId())) {
+    ClusterKey cluster = new ClusterKey(first.getClusterId(), first.getClusterIdentity());
+    if (!owner.isSameCluster(from.address, cluster)) {
       owner.failed(from.address);
       retryLater(new ClusterUnavailableException(from.address + " belongs to another cluster"));
       return;
@@ -210,7 +212,7 @@ final class RemoteWatch implements BufferedWatch.Source {
     deniedBy.clear();
     compacted.clear();
     BufferedWatch current = watch;
-    if (current != null && clusterId != first.getClusterId()) {
+    if (current != null && replacements != owner.replacements()) {
       cancel(
           Reason.COMPACTED,
           0,
@@ -218,7 +220,7 @@ final class RemoteWatch implements BufferedWatch.Source {
               + " revisions no longer apply: read the current state and watch from there");
       return;
     }
-    clusterId = first.getClusterId();
+    replacements = owner.replacements();
     if (current != null) {
       return;
     }

@@ -5,6 +5,7 @@ import dengine.api.Watch;
 import dengine.api.WatchOptions;
 import dengine.api.spi.WatchHandles;
 import dengine.client.ClientLoop;
+import dengine.client.connection.ClusterKey;
 import dengine.client.connection.LeaderRouting;
 import dengine.client.connection.Loops;
 import dengine.proto.v1.WatchKeysRequest;
@@ -109,8 +110,13 @@ public final class RemoteWatches {
   }
 
   /// See [LeaderRouting#isSameCluster].
-  boolean isSameCluster(String address, long clusterId) {
-    return routing.isSameCluster(address, clusterId);
+  boolean isSameCluster(String address, ClusterKey its) {
+    return routing.isSameCluster(address, its);
+  }
+
+  /// See [LeaderRouting#replacements].
+  int replacements() {
+    return routing.replacements();
   }
 
   /// Takes a place on a channel to a server. [#release] gives it back, whether or not the channel

@@ -43,7 +43,8 @@ final class ClientPort implements AutoCloseable {
                 engine.lifecycle(),
                 engine::status,
                 engine.node()::replicas,
-                engine.client()),
+                engine.client(),
+                engine.node().gate()::identity),
             ServiceOptions.DEFAULT);
     etcd = EtcdServices.on(transport, engine, ServiceOptions.DEFAULT);
     transport.server().expectServices(false);

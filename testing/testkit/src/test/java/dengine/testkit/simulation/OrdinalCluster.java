@@ -1,12 +1,14 @@
 package dengine.testkit.simulation;
 
 import dengine.api.Bytes;
+import dengine.api.ClusterUnavailableException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.Join;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Configuration;
 import dengine.engine.Node;
+import dengine.grpc.admin.ClusterSearch;
 import dengine.grpc.admin.JoinClient;
 import dengine.operations.OrdinalStart;
 import dengine.raft.Membership;
@@ -23,6 +25,7 @@ import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.FaultKind;
 import dengine.testkit.simulation.scenario.RunParameters;
 import dengine.testkit.simulation.scenario.RunPlan;
+import dengine.testkit.storage.SimulatedDisk;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -46,7 +49,9 @@ final class OrdinalCluster implements SystemUnderTest.Workload {
     /// An initial member without data bootstraps without asking the others.
     NO_SEARCH,
     /// A node that has found no cluster at startup never asks again.
-    ONE_SEARCH
+    ONE_SEARCH,
+    /// A node that is still loading its data counts as empty.
+    UNKNOWN_IS_EMPTY
   }
 
   static final List<Integer> IDS = List.of(1, 2, 3, 4, 5);
@@ -56,6 +61,9 @@ final class OrdinalCluster implements SystemUnderTest.Workload {
 
   /// Applies to each node from its next start.
   int initialSize = 3;
+
+  /// The machines that are reachable and have data, but whose nodes have not started yet.
+  final Set<Integer> loading = new HashSet<>();
 
   private final EventScheduler scheduler = new EventScheduler();
   private final Bug bug;
@@ -136,7 +144,7 @@ final class OrdinalCluster implements SystemUnderTest.Workload {
             settings.memberPattern().orElseThrow(), id, addresses -> search(id, addresses));
     List<String> seeds =
         settings.join() == null
-            ? ordinal.seeds(parts.storage(), SimulatedMachine.CLUSTER)
+            ? seedsOrExit(ordinal, parts)
             : settings.join().seeds().stream().map(HostPort::toString).toList();
     simulated.coverage().hitIf(id <= 3 && !seeds.isEmpty(), "an initial member joins");
     List<MemberAddress> members =
@@ -166,11 +174,27 @@ final class OrdinalCluster implements SystemUnderTest.Workload {
         engine, Optional.of(ordinal).filter(unused -> seeds.isEmpty()), isNew ? seeds : List.of());
   }
 
-  private Optional<JoinClient.Found> search(int from, List<String> addresses) {
-    return reachable(from, addresses)
-        .filter(other -> bug != Bug.NO_SEARCH && hasData(other))
-        .map(other -> new JoinClient.Found(other.id(), describe(other)))
-        .findFirst();
+  /// A node that cannot decide fails its start, and is started again later.
+  private List<String> seedsOrExit(OrdinalStart ordinal, SystemUnderTest.Parts parts) {
+    try {
+      return ordinal.seeds(parts.storage(), SimulatedMachine.CLUSTER);
+    } catch (ClusterUnavailableException undecided) {
+      simulated.coverage().hit("a search is undecided");
+      throw new SimulatedDisk.PowerCut();
+    }
+  }
+
+  private ClusterSearch.Result search(int from, List<String> addresses) {
+    return new ClusterSearch.Result(
+        reachable(from, addresses)
+            .filter(other -> bug != Bug.NO_SEARCH && hasData(other))
+            .map(other -> new ClusterSearch.Found(other.id(), describe(other)))
+            .findFirst(),
+        loading.stream()
+            .filter(unused -> bug != Bug.UNKNOWN_IS_EMPTY)
+            .map(id -> machine(id).address())
+            .filter(addresses::contains)
+            .toList());
   }
 
   private Stream<Node> reachable(int from, List<String> addresses) {

@@ -60,6 +60,44 @@ final class OrdinalSimulationTest {
         .hasMessageContaining("it never happens that all five vote");
   }
 
+  @Test
+  void noClusterFormsBesideMembersThatAreStillLoading() {
+    startBesideLoadingMembers(Bug.NONE);
+
+    assertThat(seen).contains("a search is undecided", "an initial member joins");
+  }
+
+  @Test
+  void aSearchThatTakesALoadingMemberForEmptyIsFound() {
+    assertThatThrownBy(() -> startBesideLoadingMembers(Bug.UNKNOWN_IS_EMPTY))
+        .hasMessageContaining("a second cluster accepts writes");
+  }
+
+  /// The initial members lose their disks, and start while nodes 4 and 5 load their state.
+  private void startBesideLoadingMembers(Bug bug) {
+    var cluster = new OrdinalCluster(TestSeed.get(), bug);
+    settle(cluster);
+    List<Integer> survivors = List.of(4, 5);
+    survivors.forEach(id -> cluster.machine(id).crash());
+    cluster.loading.addAll(survivors);
+    List.of(1, 2, 3).forEach(cluster::wipe);
+    cluster.simulated.checker().forgetElections();
+    cluster.run(1200); // longer than any message is delayed
+
+    // A healed machine would be restarted without a pause.
+    List.of(1, 2, 3).forEach(id -> cluster.machine(id).use(cluster.simulated.parameters()));
+    for (int step = 0; step < 50; step++) {
+      List.of(1, 2, 3).forEach(id -> cluster.machine(id).start());
+      cluster.run(100);
+    }
+    cluster.loading.clear();
+    survivors.forEach(id -> cluster.machine(id).start());
+    List.of(1, 2, 3).forEach(id -> cluster.machine(id).crash());
+    List.of(1, 2, 3).forEach(id -> cluster.machine(id).start());
+    cluster.run(1000);
+    seen.addAll(cluster.simulated.coverage().counts().keySet());
+  }
+
   private void simulate(int seeds, Bug bug) {
     simulate(seeds, bug, true);
   }
@@ -114,6 +152,10 @@ final class OrdinalSimulationTest {
             seen.add(cluster.isServed() ? "wiped before all vote" : "wiped before the first write");
           }
           cluster.wipe(machine.id());
+          if (random.nextBoolean()) { // its first search finds nothing
+            cluster.partition(List.of(machine.id()));
+            machine.start();
+          }
         }
       }
       case 5, 6 -> cluster.partition(List.of());

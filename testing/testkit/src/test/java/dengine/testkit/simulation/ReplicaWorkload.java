@@ -12,7 +12,6 @@ import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
-import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
 import dengine.raft.Message;
 import dengine.raft.RoleChange;
@@ -425,7 +424,7 @@ final class ReplicaWorkload implements SystemUnderTest.Workload {
   private boolean isSettled(Running running) {
     return running != null
         && running.machine.fault == VersionedSum.Fault.NONE
-        && running.node.replicas().version().equals(new ClusterVersion(2, 2))
+        && running.node.replicas().version().stateMachine() == 2
         && running.node.replicas().members().stream().allMatch(it -> it.state() == State.AGREES);
   }
 

@@ -147,6 +147,16 @@ public final class ExpectedLog extends ForwardingStorage {
     }
 
     @Override
+    public long clusterIdentity() {
+      return inner.clusterIdentity();
+    }
+
+    @Override
+    public void setClusterIdentity(long identity) {
+      inner.setClusterIdentity(identity);
+    }
+
+    @Override
     public Optional<Quarantine> quarantine() {
       return inner.quarantine();
     }

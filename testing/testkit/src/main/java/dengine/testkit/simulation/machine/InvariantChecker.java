@@ -55,6 +55,7 @@ public final class InvariantChecker {
 
   private final Coverage coverage;
   private @Nullable Violation first;
+  private boolean judges = true;
   private boolean looksAtDisks = true;
   private boolean checksSnapshots = true;
   private long looks;
@@ -120,6 +121,11 @@ public final class InvariantChecker {
   /// Checks only outcomes. Used for injected bugs, which must be found by their effects on users.
   public void ignoreDisks() {
     looksAtDisks = false;
+  }
+
+  /// Accepts anything, for nodes that are in a run only to disturb others.
+  public void ignoreViolations() {
+    judges = false;
   }
 
   /// Accepts any snapshot, for runs whose nodes differ on purpose and so cannot use [#sees].
@@ -348,7 +354,7 @@ public final class InvariantChecker {
   }
 
   public void check(boolean holds, SimulatedMachine node, String what) {
-    if (!holds) {
+    if (!holds && judges) {
       throw violated(new Violation("node " + node.id() + ": " + what));
     }
   }

@@ -302,6 +302,13 @@ public final class MachineDisk {
     older = current;
   }
 
+  /// Puts in a copy of another machine's disk, like a snapshot of a volume.
+  public void copy(MachineDisk original) {
+    wipe();
+    disk = original.disk.afterKill();
+    prepare();
+  }
+
   /// Puts a new disk in.
   void wipe() {
     corruption = null;

@@ -1,6 +1,8 @@
 package dengine.testkit.simulation.machine;
 
 import dengine.engine.NodeStatus;
+import dengine.engine.identity.Gatekeeper;
+import dengine.engine.identity.Rejection;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
@@ -38,6 +40,7 @@ public final class NodeProcess implements Clock, Execution {
   private final LifecycleChecker lifecycleChecker;
   private SystemUnderTest.@Nullable RunningNode current;
   private Transport.@Nullable Receiver receiver;
+  private @Nullable Gatekeeper gate;
   private final List<Runnable> ends = new ArrayList<>();
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
 
@@ -206,9 +209,42 @@ public final class NodeProcess implements Clock, Execution {
     receiver = network;
   }
 
-  void receive(int from, Message message) {
+  /// The gate would hide some injected bugs of the core, by dropping the messages that they cause.
+  void guard(Gatekeeper checks) {
+    gate = machine.plan().bug().isMistake() ? null : checks;
+  }
+
+  /// Its connection to a peer; null if it states no credentials.
+  SimulatedNetwork.@Nullable Origin originFor(int peer) {
+    Gatekeeper own = gate;
+    if (own == null) {
+      return null;
+    }
+    return new SimulatedNetwork.Origin(
+        own.own(),
+        why ->
+            execute(
+                () -> {
+                  own.rejectedBy(peer, why);
+                  unreachable(peer);
+                }));
+  }
+
+  private boolean admits(int from, Message message, SimulatedNetwork.@Nullable Origin origin) {
+    if (gate == null || origin == null) {
+      return true;
+    }
+    Rejection rejection = gate.check(from, origin.credentials());
+    if (rejection != null) {
+      machine.cluster().coverage().hit("connection rejected: " + rejection.code());
+      origin.reject().accept(rejection);
+    }
+    return rejection == null && gate.admits(from, origin.credentials(), message);
+  }
+
+  void receive(int from, Message message, SimulatedNetwork.@Nullable Origin origin) {
     Transport.Receiver currentReceiver = receiver;
-    if (currentReceiver != null) {
+    if (currentReceiver != null && admits(from, message, origin)) {
       // Without it, no node passes calls on. Mistakes are found by what they are about, in the runs
       // that find them now.
       if (message instanceof Message.Heartbeat && !machine.plan().bug().isMistake()) {

@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// The simulated host of one node, with an unreliable disk, wall clock and process.
-public final class SimulatedMachine implements SimulatedNetwork.Station {
+public final class SimulatedMachine {
 
   public static final long CLUSTER = 7;
 
@@ -91,6 +91,13 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
     cluster.checker().wiped(id);
   }
 
+  /// Puts back the disk that [MachineDisk#swap] has kept.
+  public void returnDisk() {
+    crash();
+    disk.swap(true);
+    cluster.checker().wiped(id);
+  }
+
   /// Where it is reached.
   public String address() {
     return address;
@@ -102,7 +109,7 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
     addresses.add(next);
   }
 
-  @Override
+  /// Whether it is reached at an address.
   public boolean isAt(String where) {
     // In the end a machine that moved without notice is found again.
     return parameters.isHealed() ? addresses.contains(where) : address.equals(where);
@@ -431,15 +438,14 @@ public final class SimulatedMachine implements SimulatedNetwork.Station {
         : disk.log().map(log -> log.meta().incarnation()).orElse(0L);
   }
 
-  @Override
-  public void receive(int from, Message message) {
+  /// @param origin null if the sender states no credentials
+  void receive(int from, Message message, SimulatedNetwork.@Nullable Origin origin) {
     NodeProcess current = process;
     if (current != null) {
-      run(current, () -> current.receive(from, message));
+      run(current, () -> current.receive(from, message, origin));
     }
   }
 
-  @Override
   public void unreachable(int peer) {
     NodeProcess current = process;
     if (current != null) {

@@ -1,5 +1,8 @@
 package dengine.testkit.simulation.machine;
 
+import dengine.engine.identity.Credentials;
+import dengine.engine.identity.Gatekeeper;
+import dengine.engine.identity.Rejection;
 import dengine.engine.spi.Transport;
 import dengine.raft.Entry;
 import dengine.raft.Message;
@@ -10,21 +13,27 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /// A simulated network that delays, drops, duplicates and reorders messages. It also partitions
 /// links in one or both directions, clogs them, and breaks connections.
 public final class SimulatedNetwork {
 
-  /// Takes what arrives.
-  interface Station {
+  /// The connection on which a message travels.
+  ///
+  /// @param reject ends it, and tells its sender why
+  record Origin(Credentials credentials, Consumer<Rejection> reject) {}
 
-    void receive(int from, Message message);
+  /// Misdirects connections, or leads them to the machines of another cluster.
+  public interface Router {
 
-    void unreachable(int peer);
-
-    /// Whether it is reached at an address.
-    boolean isAt(String address);
+    /// The machine that a node reaches when it sends to a peer; null for none.
+    ///
+    /// @param usual the machine of this network that is at the peer's address, if any
+    @Nullable SimulatedMachine route(
+        int from, int to, @Nullable String address, @Nullable SimulatedMachine usual);
   }
 
   private record Link(int from, int to) {}
@@ -33,7 +42,7 @@ public final class SimulatedNetwork {
 
   private final EventScheduler scheduler;
   private final RandomGenerator random;
-  private final Map<Integer, Station> stations = new HashMap<>();
+  private final Map<Integer, SimulatedMachine> stations = new HashMap<>();
   private final Set<Link> cut = new HashSet<>();
   private final Map<Link, Long> clogged = new HashMap<>();
   private final Map<Link, Slowness> slowed = new HashMap<>();
@@ -43,6 +52,7 @@ public final class SimulatedNetwork {
   private final Map<Link, Long> busyUntil = new HashMap<>();
 
   private RunParameters parameters;
+  private Router router = (from, to, address, usual) -> usual;
 
   public SimulatedNetwork(
       EventScheduler scheduler, RandomGenerator random, RunParameters parameters) {
@@ -55,7 +65,11 @@ public final class SimulatedNetwork {
     parameters = next;
   }
 
-  void join(int id, Station station) {
+  public void route(Router next) {
+    router = next;
+  }
+
+  void join(int id, SimulatedMachine station) {
     stations.put(id, station);
   }
 
@@ -65,6 +79,11 @@ public final class SimulatedNetwork {
       @Override
       public void start(Receiver receiver) {
         process.receiver(receiver);
+      }
+
+      @Override
+      public void guard(Gatekeeper gate) {
+        process.guard(gate);
       }
 
       @Override
@@ -81,10 +100,12 @@ public final class SimulatedNetwork {
       public void send(int to, Message message) {
         Message said = process.sends(to, message);
         String address = process.addressOf(to);
-        Station station = stations.get(to);
-        boolean finds = address != null && station != null && station.isAt(address);
-        if (said != null && process.isAlive() && finds) {
-          carry(new Link(id, to), said);
+        SimulatedMachine usual = stations.get(to);
+        boolean finds = address != null && usual != null && usual.isAt(address);
+        SimulatedMachine station = router.route(id, to, address, finds ? usual : null);
+        if (said != null && process.isAlive() && station != null) {
+          Origin origin = process.originFor(to);
+          carry(new Link(id, to), said, () -> station.receive(id, said, origin));
         }
       }
 
@@ -95,17 +116,17 @@ public final class SimulatedNetwork {
     };
   }
 
-  private void carry(Link link, Message message) {
+  private void carry(Link link, Message message, Runnable delivery) {
     if (random.nextDouble() < parameters.loss() || isFull(link)) {
       return;
     }
-    deliverLater(link, message);
+    deliverLater(link, message, delivery);
     if (random.nextDouble() < parameters.duplication() && !(message instanceof Message.Forward)) {
-      deliverLater(link, message);
+      deliverLater(link, message, delivery);
     }
   }
 
-  private void deliverLater(Link link, Message message) {
+  private void deliverLater(Link link, Message message, Runnable delivery) {
     long arrival = departure(link, message) + 1 + random.nextLong(parameters.messageDelay());
     if (random.nextDouble() < parameters.lateMessages()) {
       // So late that several elections may have come and gone.
@@ -123,9 +144,8 @@ public final class SimulatedNetwork {
     scheduler.at(
         arrival,
         () -> {
-          Station station = stations.get(link.to);
-          if (station != null && !cut.contains(link)) {
-            station.receive(link.from, message);
+          if (!cut.contains(link)) {
+            delivery.run();
           }
         });
   }
@@ -172,8 +192,8 @@ public final class SimulatedNetwork {
 
   /// Both ends learn that their connection broke. Messages in flight may or may not arrive.
   public void reset(int one, int other) {
-    Station first = stations.get(one);
-    Station second = stations.get(other);
+    SimulatedMachine first = stations.get(one);
+    SimulatedMachine second = stations.get(other);
     if (first != null && second != null && one != other) {
       first.unreachable(other);
       second.unreachable(one);

@@ -75,7 +75,8 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             engine.lifecycle(),
             engine::status,
             engine.node()::replicas,
-            engine.client());
+            engine.client(),
+            engine.node().gate()::identity);
     var members = new MemberServices(port(engine.node(), parts), member, bounds);
     parts.process().offer(new ClientServices(members, engine.requests(), bounds).services());
   }

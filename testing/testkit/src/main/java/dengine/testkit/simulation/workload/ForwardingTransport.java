@@ -1,5 +1,6 @@
 package dengine.testkit.simulation.workload;
 
+import dengine.engine.identity.Gatekeeper;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Transport;
 import dengine.raft.Message;
@@ -42,6 +43,11 @@ class ForwardingTransport implements Transport {
             report(receiver, peer, capacity);
           }
         });
+  }
+
+  @Override
+  public void guard(Gatekeeper gate) {
+    network.guard(gate);
   }
 
   @Override

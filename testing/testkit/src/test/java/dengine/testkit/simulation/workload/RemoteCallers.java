@@ -42,7 +42,12 @@ final class RemoteCallers {
   void serveOn(ServiceReplica<?, ?> replica, SystemUnderTest.Parts parts) {
     var member =
         new MemberServices.Member(
-            replica.admin(), replica.lifecycle(), replica::status, replica.node()::replicas, null);
+            replica.admin(),
+            replica.lifecycle(),
+            replica::status,
+            replica.node()::replicas,
+            null,
+            replica.node().gate()::identity);
     var members =
         new MemberServices(
             EngineProcess.port(replica.node(), parts), member, ServiceOptions.DEFAULT);

@@ -1,0 +1,23 @@
+package dengine.engine.identity;
+
+import dengine.raft.Message;
+import org.jspecify.annotations.Nullable;
+
+/// What a transport asks its node about connections. Any thread; no method blocks.
+public interface Gatekeeper {
+
+  /// The credentials to state. The transport must deliver no message with credentials that were
+  /// outdated when the message was sent. The result is the same object until they change.
+  Credentials own();
+
+  /// Checks a connection when its sender has stated its credentials, and again with each packet.
+  ///
+  /// @return why the transport must end the connection and tell its sender; null to keep it
+  @Nullable Rejection check(int from, Credentials sender);
+
+  /// Whether the transport may pass this message to the node.
+  boolean admits(int from, Credentials sender, Message message);
+
+  /// The process at a peer's address has ended this node's connection.
+  void rejectedBy(int peer, Rejection why);
+}

@@ -1,0 +1,345 @@
+package dengine.engine.identity;
+
+import dengine.engine.identity.MemberView.Standing;
+import dengine.raft.Membership;
+import dengine.raft.MembershipChange;
+import dengine.raft.Message;
+import dengine.raft.RoleChange;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/// Checks every message of a peer against the cluster's identity and the members' disks and
+/// addresses, before any other part of the node sees it (rules I1 to I4).
+///
+/// The checks run on the transport's threads, and yet cannot be outdated for a response that
+/// counts. The event loop calls [#configured] before it sends the requests that follow from a
+/// configuration, and the core ignores responses to requests from before a member's disk changed.
+public final class PeerGate implements Gatekeeper {
+
+  /// A node follows a leader that it cannot confirm only after so many election timeouts.
+  private static final int PATIENCE_TIMEOUTS = 5;
+
+  /// Spreads the nonces of successive [AddressCheck]s over all numbers.
+  private static final long NONCE_STEP = 0x9e3779b97f4a7c15L;
+
+  /// What the gate needs of its node. Any thread; no method blocks.
+  public interface Host {
+
+    long nanoTime();
+
+    RoleChange role();
+
+    void send(int to, Message message);
+
+    /// Starts to store the cluster's identity durably.
+    void store(long identity);
+
+    /// Stops the node, and leaves its files as they are.
+    void stop(String reason);
+  }
+
+  private final int self;
+  private final Host host;
+  private final long electionTimeout;
+  private final Rejections rejections;
+  private final Map<Integer, AddressCheck> checks = new ConcurrentHashMap<>();
+  private final AtomicLong nonces;
+
+  // Written under the lock of `this`, by the event loop and by the thread that brings the identity.
+  private volatile MemberView view;
+  private volatile Credentials own;
+
+  /// When a confirmed member last sent a heartbeat, or else when this node started.
+  private volatile long ledAt;
+
+  /// Whether the transport uses this gate. An application's own transport does not.
+  private volatile boolean isUsed;
+
+  /// @param start the credentials of a node that has no configuration yet, with the stored identity
+  public PeerGate(int self, Credentials start, Duration electionTimeout, Host host) {
+    this.self = self;
+    this.host = host;
+    this.electionTimeout = electionTimeout.toNanos();
+    this.rejections = new Rejections(self);
+    this.nonces = new AtomicLong(start.process());
+    this.view = new MemberView(start.identity(), 0, Membership.NONE, 0, Membership.NONE);
+    this.own = start;
+    this.ledAt = host.nanoTime();
+  }
+
+  /// Takes the node's disk and configurations, at its start and whenever they change.
+  public synchronized void configured(
+      long incarnation,
+      long effectiveIndex,
+      Membership effective,
+      long committedIndex,
+      Membership committed) {
+    view = new MemberView(view.identity(), effectiveIndex, effective, committedIndex, committed);
+    checks.keySet().removeIf(id -> !effective.isMember(id));
+    adopt(committed.identity(), incarnation);
+  }
+
+  /// The first identity stays, so that a node cannot drift into another cluster.
+  private synchronized void adopt(long identity, long incarnation) {
+    if (view.identity() == 0 && identity != 0) {
+      host.store(identity);
+      view = view.withIdentity(identity);
+    }
+    MemberView current = view;
+    boolean isListed = current.lists(self, incarnation);
+    Credentials next =
+        new Credentials(
+            current.identity() == 0 ? current.effective().identity() : current.identity(),
+            current.identity() != 0,
+            incarnation,
+            own.process(),
+            isListed ? current.effectiveIndex() : Credentials.UNLISTED,
+            own.address());
+    if (!next.equals(own)) {
+      own = next;
+    }
+  }
+
+  /// The identity of the cluster; 0 if it has none, or if this node does not know it yet.
+  public long identity() {
+    return view.identity();
+  }
+
+  @Override
+  public Credentials own() {
+    return own;
+  }
+
+  @Override
+  public @Nullable Rejection check(int from, Credentials sender) {
+    if (!isUsed) {
+      isUsed = true;
+    }
+    MemberView current = view;
+    Rejection why =
+        switch (current.standingOf(from, sender)) {
+          case UNCHECKED -> confirmEarly(current, from, sender);
+          case NO_MEMBER, AHEAD, NEWCOMER -> null;
+          case LISTED, NEW_DISK -> compareWithOccupant(current, from, sender);
+          case OTHER_CLUSTER -> Rejection.OTHER_CLUSTER;
+          case REPLACED_DISK -> Rejection.REPLACED_DISK;
+          case REMOVED -> Rejection.REMOVED;
+          case OLD_RELEASE -> Rejection.OLD_RELEASE;
+        };
+    if (why != null) {
+      rejections.rejects(from, why, host.nanoTime());
+    }
+    return why;
+  }
+
+  /// Spares a cluster that is forming the loss of its first messages. It rejects nothing.
+  private @Nullable Rejection confirmEarly(MemberView current, int from, Credentials sender) {
+    if (sender.incarnation() != 0) {
+      var unused = challenge(current, from, sender);
+    }
+    return null;
+  }
+
+  private @Nullable Rejection compareWithOccupant(
+      MemberView current, int from, Credentials sender) {
+    AddressCheck check = challenge(current, from, sender);
+    Credentials rival = check.isConfirmed(sender) ? null : check.rivalOf(sender, host.nanoTime());
+    if (rival == null) {
+      return null;
+    }
+    return rival.incarnation() == sender.incarnation() ? Rejection.COPY : Rejection.DUPLICATE_ID;
+  }
+
+  /// Asks who is at a member's address, unless the sender is known to be there.
+  private AddressCheck challenge(MemberView current, int from, Credentials sender) {
+    long listed = current.effective().member(from).incarnation();
+    AddressCheck check = checks.get(from);
+    if (check == null || check.listedDisk() != listed) {
+      check = checks.compute(from, (id, known) -> checkFor(listed, known));
+    }
+    Challenge due = check.isConfirmed(sender) ? null : check.claimedBy(sender, host.nanoTime());
+    if (due != null) {
+      host.send(from, due.toMessage());
+    }
+    return check;
+  }
+
+  private AddressCheck checkFor(long listed, @Nullable AddressCheck known) {
+    if (known == null) {
+      return new AddressCheck(listed, nonces.addAndGet(NONCE_STEP), electionTimeout / 8);
+    }
+    return known.listedDisk() == listed
+        ? known
+        : known.forDisk(listed, nonces.addAndGet(NONCE_STEP));
+  }
+
+  @Override
+  public boolean admits(int from, Credentials sender, Message message) {
+    Challenge challenge = Challenge.of(message);
+    if (challenge != null) {
+      onChallenge(from, sender, challenge);
+      return false;
+    }
+    if (rejections.wasRejectedAsReplaced()
+        && rejections.isRejectedBy(from, Rejection.REPLACED_DISK, host.nanoTime())) {
+      return false; // a leader would overwrite the files, which may be needed for a recovery
+    }
+    MemberView current = view;
+    boolean introduces = message instanceof Message.Introduce;
+    boolean admitted =
+        switch (current.standingOf(from, sender)) {
+          case UNCHECKED -> true;
+          case LISTED -> admitsListed(current, from, sender, message);
+          case NO_MEMBER -> admitsUnlisted(current, from, message);
+          case AHEAD, NEW_DISK -> admitsOtherDisk(current, from, sender, message);
+          case NEWCOMER -> introduces;
+          case OTHER_CLUSTER, REPLACED_DISK, REMOVED, OLD_RELEASE -> false;
+        };
+    if (admitted && message instanceof Message.Recognize response) {
+      onRecognize(sender, response);
+    }
+    return admitted;
+  }
+
+  private void onChallenge(int from, Credentials sender, Challenge challenge) {
+    if (!challenge.isEcho()) {
+      host.send(from, new Challenge(challenge.nonce(), true).toMessage());
+      return;
+    }
+    AddressCheck check = checks.get(from);
+    if (check != null) {
+      check.echoedBy(sender, challenge.nonce(), host.nanoTime());
+    }
+  }
+
+  private boolean admitsListed(MemberView current, int from, Credentials sender, Message message) {
+    AddressCheck check = challenge(current, from, sender);
+    boolean isHeartbeat = message instanceof Message.Heartbeat;
+    if (check.isConfirmed(sender)) {
+      if (isHeartbeat) {
+        ledAt = host.nanoTime();
+      }
+      return true;
+    }
+    // A leader may have moved while this node was down, and then no challenge can reach it. So a
+    // node that has no other leader follows it, unless the original responds.
+    RoleChange role = host.role();
+    return isPreVote(message)
+        || (isHeartbeat
+            && MemberView.differ(current.effective().member(from).address(), sender.address())
+            && role.leader() == 0
+            && message.term() >= role.term()
+            && check.confirmIfUnopposed(
+                sender, host.nanoTime(), PATIENCE_TIMEOUTS * electionTimeout));
+  }
+
+  /// A pre-vote changes no state. Both sides confirm each other meanwhile, in time for the vote.
+  private static boolean isPreVote(Message message) {
+    return (message instanceof Message.AskVote ask && ask.pre())
+        || (message instanceof Message.Vote vote && vote.pre() && vote.granted());
+  }
+
+  /// No challenge can confirm a disk that this node does not list. It may be a leader that has
+  /// joined since, but also one that has joined a copy of the cluster. So the members come first.
+  private boolean admitsUnlisted(MemberView current, int from, Message message) {
+    boolean leads =
+        message instanceof Message.Heartbeat
+            || message instanceof Message.Replicate
+            || message instanceof Message.OfferSnapshot
+            || message instanceof Message.CampaignNow;
+    if (!leads || !current.lists(self, own.incarnation())) {
+      return true;
+    }
+    int leader = host.role().leader();
+    return leader == from
+        || (leader != self && host.nanoTime() - ledAt >= PATIENCE_TIMEOUTS * electionTimeout);
+  }
+
+  private boolean admitsOtherDisk(
+      MemberView current, int from, Credentials sender, Message message) {
+    if (message instanceof Message.Introduce) {
+      return challenge(current, from, sender).isConfirmed(sender);
+    }
+    return !counts(message)
+        && current.standingOf(from, sender) == Standing.AHEAD
+        && admitsUnlisted(current, from, message);
+  }
+
+  /// Whether a message counts toward an election, a commit or a read, or describes its sender's log
+  /// to a leader.
+  private static boolean counts(Message message) {
+    return message instanceof Message.Vote
+        || message instanceof Message.Replicated
+        || message instanceof Message.Conflict
+        || message instanceof Message.HeartbeatAck;
+  }
+
+  /// A new disk belongs to the cluster that has recognized it, even before it has any of its log.
+  private void onRecognize(Credentials sender, Message.Recognize response) {
+    boolean isNew = view.committed().equals(Membership.NONE);
+    if (isNew && sender.isFinal() && response.member()) {
+      adoptFor(response.incarnation(), sender.identity());
+    }
+  }
+
+  private synchronized void adoptFor(long incarnation, long identity) {
+    if (incarnation == own.incarnation()) {
+      adopt(identity, incarnation);
+    }
+  }
+
+  @Override
+  public void rejectedBy(int peer, Rejection why) {
+    rejections.rejectedBy(peer, why, host.nanoTime());
+    // The peer may be behind, and reach a copy at the address from which this node has moved.
+    String recorded = view.effective().member(self).address();
+    if (why == Rejection.COPY && MemberView.differ(recorded, own.address())) {
+      host.stop(
+          "node %d is configured at %s, but its data says %s. Node %d rejects it, because %s"
+              .formatted(self, own.address(), recorded, peer, why.explanation()));
+    }
+  }
+
+  /// Why a change must wait; null if it need not. A request to join can come from anywhere, and
+  /// claim any address.
+  public @Nullable String obstacleTo(MembershipChange change) {
+    MemberView current = view;
+    // Without an identity the new disk may belong to a release that ignores challenges.
+    if (!isUsed
+        || current.identity() == 0
+        || !(change instanceof MembershipChange.Add(int id, Membership.Member wanted))) {
+      return null;
+    }
+    Membership.Member listed = current.effective().member(id);
+    AddressCheck check = checks.get(id);
+    boolean takesOver =
+        (listed.incarnation() != 0 || (check != null && check.isOccupied()))
+            && wanted.incarnation() != 0
+            && wanted.incarnation() != listed.incarnation()
+            && !MemberView.differ(listed.address(), wanted.address());
+    return takesOver && (check == null || !check.isConfirmed(wanted.incarnation()))
+        ? ("node %d is already a member, and the new disk that claims its id has not responded at"
+                + " its address %s")
+            .formatted(id, listed.address())
+        : null;
+  }
+
+  /// Whether a member currently says that this node was removed.
+  public boolean isRejectedAsRemoved() {
+    return rejections.isRejectedAs(Rejection.REMOVED, host.nanoTime());
+  }
+
+  /// Why peers currently reject this node, a sentence each.
+  public List<String> ownProblems() {
+    return rejections.own(host.nanoTime());
+  }
+
+  /// The current rejections by and of this node, a sentence each.
+  public List<String> warnings() {
+    return rejections.warnings(host.nanoTime());
+  }
+}

@@ -1,0 +1,61 @@
+package dengine.engine.identity;
+
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Why a node ends the connection of a peer.
+public enum Rejection {
+  OTHER_CLUSTER(
+      "other-cluster",
+      "it belongs to another cluster that has the same cluster id. This is harmless while an"
+          + " address is being reused. If it lasts, check the addresses of both clusters, and that"
+          + " each node has its own volume"),
+
+  REPLACED_DISK(
+      "replaced-disk",
+      "the cluster has replaced its data directory with another one. Its data is kept. Start"
+          + " it on the newer directory, or move this one aside and let it rejoin with an empty"
+          + " one"),
+
+  REMOVED(
+      "removed",
+      "it was removed from the cluster. Its data is kept. Stop it, or move its data"
+          + " directory aside and let it rejoin with an empty one"),
+
+  DUPLICATE_ID(
+      "duplicate-id",
+      "another process has the same node id, and responds at that member's address. Give it an id"
+          + " of its own, or the addresses of its own cluster"),
+
+  COPY(
+      "copy",
+      "it runs on a copy of a member's data directory, and the original is still running. To clone"
+          + " a cluster, restore a backup. To move a node, stop it before you copy its directory"),
+
+  OLD_RELEASE(
+      "old-release",
+      "it runs release 0.4.0 or earlier, which is too old for the cluster version. Upgrade it");
+
+  private final String code;
+  private final String explanation;
+
+  Rejection(String code, String explanation) {
+    this.code = code;
+    this.explanation = explanation;
+  }
+
+  /// Its name in the peer protocol and in log lines.
+  public String code() {
+    return code;
+  }
+
+  /// What is wrong with the rejected node, and what to do about it.
+  public String explanation() {
+    return explanation;
+  }
+
+  /// Empty for a code of a later release.
+  public static Optional<Rejection> of(String code) {
+    return Stream.of(values()).filter(rejection -> rejection.code.equals(code)).findFirst();
+  }
+}
