@@ -149,7 +149,10 @@ final class Database {
   /// Whether the path still leads to this database. RocksDB creates and deletes files by their
   /// paths, so it would corrupt a copy that was put in its place.
   boolean isInPlace() {
-    return directoryKey == null || directoryKey.equals(keyOf(path));
+    Object now = keyOf(path);
+    // An I/O error says nothing about the directory.
+    return directoryKey == null
+        || (now == null ? !Files.notExists(path) : directoryKey.equals(now));
   }
 
   /// The handle of a family. In [Layout#SINGLE], all are the default family.

@@ -154,9 +154,20 @@ final class StateDirectory implements AutoCloseable {
     }
   }
 
-  /// The size of the files in all databases that have no other hard link.
+  /// The size of the files in all databases that have no other hard link. It is 0 on a volume of
+  // its
+  /// own, where deleting them makes no room for a snapshot.
   long exclusiveBytes() {
-    return exclusiveBytes(directory.toFile());
+    return isOwnVolume() ? 0 : exclusiveBytes(directory.toFile());
+  }
+
+  private boolean isOwnVolume() {
+    Path parent = directory.toAbsolutePath().getParent();
+    try {
+      return parent == null || !Files.getFileStore(directory).equals(Files.getFileStore(parent));
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   private static long exclusiveBytes(File file) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dengine.api.Client;
 import dengine.server.config.ServerConfig;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -64,16 +65,31 @@ record NodeVariables(Variables variables) {
   /// Lets a variable override the data directory of the file in `config-file`. Releases up to 0.4.0
   /// ignored that variable, so a node that has data where the file says keeps using it.
   void addDirectoryUnlessUsed(Path fromFile, Map<String, String> settings) {
-    String[] contents = fromFile.toFile().list((parent, name) -> !name.equals("lost+found"));
-    if (contents == null || contents.length == 0) {
+    if (Files.notExists(fromFile.resolve("IDENTITY"))) {
       settings.putAll(settings(true));
     } else if (directory().isPresent()) {
+      requireNoOtherData(fromFile, directory().get());
       LOG.log(
           System.Logger.Level.WARNING,
           "event=variable-ignored variable={0} detail=\"the node already has data in {1}; to use"
               + " another directory, stop the node and move the data there\"",
           directory().get(),
           fromFile);
+    }
+  }
+
+  private void requireNoOtherData(Path fromFile, String variable) {
+    String named = variables.get(variable).orElse("");
+    File other = new File(named.strip(), "IDENTITY");
+    try {
+      if (other.exists() && !Files.isSameFile(other.toPath(), fromFile.resolve("IDENTITY"))) {
+        throw DEngineProperties.invalid(
+            variable,
+            named,
+            "a node has data there and in " + fromFile + "; move the outdated directory aside");
+      }
+    } catch (IOException unreadable) {
+      throw DEngineProperties.invalid(variable, named, "cannot read " + unreadable.getMessage());
     }
   }
 

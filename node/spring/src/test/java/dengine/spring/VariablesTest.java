@@ -145,6 +145,7 @@ class VariablesTest {
                 "DENGINE_CONFIG", files.resolve("missing.toml").toString(),
                 "DENGINE__CLUSTER__DB_ROOT_DIR", files.resolve("variable").toString()))
             .withPropertyValues(property);
+    Files.createFile(Files.createDirectory(files.resolve("data")).resolve(".gitkeep"));
     application.run(
         context ->
             assertThat(context.getBean(EmbeddedNode.class).config().dataDir())
@@ -153,7 +154,10 @@ class VariablesTest {
     with(Map.of())
         .withPropertyValues(property)
         .run(context -> context.getBean(Client.class).put("earlier", "release"));
+    application.run(
+        context -> assertThat(context).getFailure().hasStackTraceContaining("has data there and"));
 
+    Files.move(files.resolve("variable"), files.resolve("aside"));
     application.run(
         context -> assertThat(context.getBean(Client.class).get("earlier")).isPresent());
   }

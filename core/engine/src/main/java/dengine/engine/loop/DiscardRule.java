@@ -42,8 +42,13 @@ final class DiscardRule {
     boolean waited = now - waitingSince >= PATIENCE.toNanos();
     return health(leader).filter(it -> hasState(it) && it != Health.DISPUTED).isPresent()
         && DigestComparison.isMajority(
-            members,
-            voter -> voter != self && health(voter).map(DiscardRule::hasState).orElse(waited));
+            members, voter -> voter != self && isPresumedToHaveState(voter, waited));
+  }
+
+  /// A voter that has fallen silent still counts as what it last reported.
+  private boolean isPresumedToHaveState(int voter, boolean waited) {
+    return (waited || health(voter).isPresent())
+        && reports.last(voter).map(report -> hasState(report.health())).orElse(true);
   }
 
   private Optional<Health> health(int peer) {

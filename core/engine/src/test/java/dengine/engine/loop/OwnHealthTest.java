@@ -467,7 +467,7 @@ final class OwnHealthTest {
         SnapshotTurn.NONE);
   }
 
-  private static PeerReport report(Health health, long heard, Checkpoint... latest) {
+  static PeerReport report(Health health, long heard, Checkpoint... latest) {
     return report(health, false, 0, heard, latest);
   }
 
