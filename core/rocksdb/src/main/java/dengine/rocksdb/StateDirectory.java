@@ -154,9 +154,8 @@ final class StateDirectory implements AutoCloseable {
     }
   }
 
-  /// The size of the files in all databases that have no other hard link. It is 0 on a volume of
-  // its
-  /// own, where deleting them makes no room for a snapshot.
+  /// The size of the files in all databases that have no other hard link. It is 0 on a separate
+  /// volume, where deleting them makes no room for a snapshot.
   long exclusiveBytes() {
     return isOwnVolume() ? 0 : exclusiveBytes(directory.toFile());
   }

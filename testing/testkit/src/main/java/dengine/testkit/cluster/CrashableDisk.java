@@ -66,6 +66,12 @@ final class CrashableDisk implements Disk {
   }
 
   @Override
+  public Optional<Object> fileKey(Path file) throws IOException {
+    check();
+    return disk.fileKey(file);
+  }
+
+  @Override
   public void delete(Path file) throws IOException {
     check();
     disk.delete(file);
