@@ -231,7 +231,7 @@ final class NodeLifecycle {
     }
   }
 
-  /// Whether this node does not lead any more. The first call asks for the transfer.
+  /// Whether another node has taken over, or none can. The first call asks for the transfer.
   private boolean hasTransferred(EventLoop loop) {
     CompletableFuture<Void> requested = transfer;
     if (requested == null) {
@@ -248,7 +248,9 @@ final class NodeLifecycle {
       transfer = null; // another transfer is running, and may fail
       return false;
     }
-    return requested.isDone();
+    // The successor may need this node's vote, which is sent only once it is durable.
+    return requested.isCompletedExceptionally()
+        || (requested.isDone() && loop.leadership().role().leader() != 0);
   }
 
   private Shutdown shutdown() {
