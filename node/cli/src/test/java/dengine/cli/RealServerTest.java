@@ -268,6 +268,7 @@ final class RealServerTest {
   @Test
   void aHistoricalWatchWithPreviousValuesIsRejectedForTheValuesAndNotForTheHistory() {
     // Not by the command, which ends its session at a revision of its own.
+    server.engine().client().put("k", "previous");
     String revision = String.valueOf(server.engine().client().put("k", "v"));
 
     assertThat(shell.run("watch", "k", "--from", revision, "--prev")).isEqualTo(3);
