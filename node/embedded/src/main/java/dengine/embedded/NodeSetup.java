@@ -147,6 +147,14 @@ final class NodeSetup {
     return server != null || (opensPort() && settings.memberPattern().isPresent());
   }
 
+  private NodePort openPort(EngineConfig located, String machine, Operations operations) {
+    NodePort port = NodePort.open(listenAddress, located, machine, operations.security(), memory);
+    if (server != null) {
+      port.grpc().expectCalls();
+    }
+    return port;
+  }
+
   /// Starts the node. If that fails, the parts that were given are closed.
   <N extends EmbeddedNode> N start(Contents<N> contents) {
     Operations operations = new Operations(settings, config.tls(), server != null);
@@ -161,17 +169,14 @@ final class NodeSetup {
       EngineConfig located = cluster.locate(random, asksToJoin);
       var identity = new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
       if (opensPortFirst()) {
-        port = NodePort.open(listenAddress, located, machine, operations.security(), memory);
-      }
-      if (port != null && server != null) {
-        port.grpc().expectCalls();
+        port = openPort(located, machine, operations);
       }
       if (engine == null) {
         engine = FileStorageEngine.open(located.dataDir(), identity, storageOptions);
       }
       MachineName.requireOwner(machine, engine, storage == null ? config.dataDir() : engine);
       if (port == null && opensPort()) {
-        port = NodePort.open(listenAddress, located, machine, operations.security(), memory);
+        port = openPort(located, machine, operations);
       }
       if (port != null) {
         located = port.introduceMembers(located, engine, fromSettings, settings.memberPattern());
