@@ -32,9 +32,7 @@ public final class EmbeddedStore {
         Expect.failure(
             InvalidRequestException.class, () -> client.put("large", "x".repeat(5_000_000)));
       }
-      if (!rocksDb) {
-        Expect.failure(ClosedException.class, () -> client.put("greeting", "too late"));
-      }
+      Expect.failure(ClosedException.class, () -> client.put("greeting", "too late"));
       try (EmbeddedEngine engine = start(directory, rocksDb)) {
         KeyValue greeting = engine.client().get("greeting").orElseThrow();
         Expect.equal(greeting.text(), "hello again");

@@ -284,7 +284,8 @@ public final class Node implements AutoCloseable {
   PendingCall.Write write(byte[] command, Duration timeout, @Nullable Completion completion) {
     long deadline = clock.nanoTime() + timeout.toNanos();
     // Only the leader decides: any other node rejects the write anyway, and names the leader.
-    boolean leads = loop.leadership().role().role() == RoleChange.Kind.LEADER;
+    // A node that is closing rejects it too, and its state machine may already be closed.
+    boolean leads = !life.isClosing() && loop.leadership().role().role() == RoleChange.Kind.LEADER;
     long written = leads ? quota.bytesWritten(command) : 0;
     NodeException rejection = leads ? quota.rejectionOf(command, written) : null;
     long bytes = Math.max(command.length, written);
