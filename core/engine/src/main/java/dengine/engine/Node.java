@@ -283,8 +283,7 @@ public final class Node implements AutoCloseable {
   /// Creates a write without submitting it. If it exceeds a limit, it has already failed.
   PendingCall.Write write(byte[] command, Duration timeout, @Nullable Completion completion) {
     long deadline = clock.nanoTime() + timeout.toNanos();
-    // Only the leader decides: any other node rejects the write anyway, and names the leader.
-    // A node that is closing rejects it too, and its state machine may already be closed.
+    // Any other node rejects the write anyway, and a closing one may have closed its state machine.
     boolean leads = !life.isClosing() && loop.leadership().role().role() == RoleChange.Kind.LEADER;
     long written = leads ? quota.bytesWritten(command) : 0;
     NodeException rejection = leads ? quota.rejectionOf(command, written) : null;

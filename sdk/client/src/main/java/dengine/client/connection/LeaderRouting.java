@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +50,7 @@ public final class LeaderRouting {
   private ClusterKey cluster = ClusterKey.NONE;
 
   /// Written by the event loop only.
-  private volatile int replacements;
+  private final AtomicInteger replacements = new AtomicInteger();
 
   /// Since when servers of the cluster say that they belong to another one; 0 if none does.
   private long replacedSince;
@@ -201,7 +202,7 @@ public final class LeaderRouting {
 
   private void switchTo(ClusterKey replacement) {
     cluster = replacement;
-    replacements = replacements + 1;
+    replacements.incrementAndGet();
     foreignServers.clear();
   }
 
@@ -234,7 +235,7 @@ public final class LeaderRouting {
   /// How often the client has switched to a new cluster. Revisions, indexes and terms from before a
   /// switch mean nothing after it. Any thread.
   public int replacements() {
-    return replacements;
+    return replacements.get();
   }
 
   private boolean isReplaced(String address) {
