@@ -353,7 +353,8 @@ final class DiskBootstrap {
     if (known != 0
         && known != state.incarnation()
         && state.membershipState().committedIndex() == state.membershipState().effectiveIndex()) {
-      TreeMap<Integer, Long> recorded = new TreeMap<>(Map.of(state.id(), known));
+      TreeMap<Integer, Long> recorded = new TreeMap<>();
+      recorded.put(state.id(), known);
       state.send(
           leader, new Message.Introduce(backup, state.incarnation(), recorded, false, address));
     }
