@@ -40,6 +40,8 @@ public final class ClusterSearch {
   /// A node that has data, and what it reports about its cluster.
   public record Found(int node, JoinClient.Cluster cluster) {}
 
+  /// What all addresses have said.
+  ///
   /// @param found the first node that has data
   /// @param undecided the response of each address that is reachable, but cannot tell
   public record Result(Optional<Found> found, List<String> undecided) {

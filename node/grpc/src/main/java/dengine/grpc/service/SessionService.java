@@ -1,5 +1,6 @@
 package dengine.grpc.service;
 
+import java.util.List;
 import dengine.api.Leader;
 import dengine.grpc.call.Calls;
 import dengine.grpc.call.ServiceOptions;
@@ -61,7 +62,7 @@ final class SessionService extends SessionImplBase {
     uninformed.retainAll(open);
     long identity = clusterIdentity.getAsLong();
     if (identity != 0) {
-      for (SessionStream session : uninformed) {
+      for (SessionStream session : List.copyOf(uninformed)) {
         uninformed.remove(session);
         session.announce(identity);
       }
