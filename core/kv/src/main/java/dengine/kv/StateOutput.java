@@ -29,6 +29,8 @@ public final class StateOutput {
   public static final int PARTS_VERSION = 5;
 
   /// The part of an in-memory store's snapshot that has everything before the history's changes.
+  ///
+  /// @hidden
   public static final String RECORDS_PART = "records";
 
   /// Version byte of the format, and that of a state with leases.
