@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /// Decides who may use a key lease. Attaching a key or revoking the lease requires write permission
 /// for all of its keys. Renewing through etcd's protocol requires it for only one, so that a key
-/// that somebody else has attached never makes a holder lose its lock. That rule applies to every
+/// that another user has attached never makes a holder lose its lock. That rule applies to every
 /// renewal whose log entry names a caller.
 public final class LeasePermissions {
 
