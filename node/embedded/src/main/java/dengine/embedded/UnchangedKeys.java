@@ -22,6 +22,9 @@ import java.util.Optional;
 /// the watch fails as in etcd.
 final class UnchangedKeys {
 
+  /// Each compaction during the lookup makes it start again.
+  private static final int MAX_ATTEMPTS = 8;
+
   private UnchangedKeys() {}
 
   /// Returns how a watch can continue from a revision; empty if it can skip nothing.
@@ -32,8 +35,20 @@ final class UnchangedKeys {
     if (from < store.history().compacted() || from <= RestoreMark.revision(store)) {
       return Optional.empty();
     }
-    long revision = store.revision();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return skipToFloor(store, key, from);
+      } catch (ClusterUnavailableException changing) {
+        if (attempt == MAX_ATTEMPTS) {
+          throw changing;
+        }
+      }
+    }
+  }
+
+  private static Optional<Skip> skipToFloor(KeyValueStore store, Bytes key, long from) {
     long floor = store.history().floor();
+    long revision = store.revision();
     if (floor == History.OFF) {
       return Optional.ofNullable(store.entry(key)).flatMap(entry -> skip(entry, from, revision));
     }

@@ -16,6 +16,7 @@ import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
 import dengine.client.GrpcClient;
 import dengine.fixtures.TestPorts;
+import dengine.kv.VersionHistory;
 import dengine.proto.etcd.WatchCreateRequest;
 import dengine.proto.etcd.WatchGrpc;
 import dengine.proto.etcd.WatchRequest;
@@ -156,7 +157,8 @@ final class UnchangedKeyWatchTest {
     for (int i = 0; i < 30; i++) {
       client().put("other", "" + i);
     }
-    await().atMost(LONG).until(() -> server.engine().store().history().oldestChanges() > last);
+    VersionHistory history = server.engine().store().history();
+    await().atMost(LONG).until(() -> history.oldestChanges() > last && history.size() <= 10);
   }
 
   private WatchResponse firstEtcdResponse(long from) throws Exception {
