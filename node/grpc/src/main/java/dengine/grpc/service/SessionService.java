@@ -1,6 +1,5 @@
 package dengine.grpc.service;
 
-import java.util.List;
 import dengine.api.Leader;
 import dengine.grpc.call.Calls;
 import dengine.grpc.call.ServiceOptions;
@@ -13,6 +12,7 @@ import dengine.proto.v1.SessionResponse;
 import dengine.proto.v1.Welcome;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
