@@ -112,6 +112,8 @@ final class SnapshotPartsTest {
     store.close();
     Path path = TestStores.currentDatabase(directory.resolve("source"));
     Database database = Database.open(path, RocksOptions.of(path));
+    // As a view does. Otherwise a compaction may erase the later write's sequence number.
+    var snapshot = database.db.getSnapshot();
     FileCapture capture = new FileCapture(database, INDEX);
     try {
       AppliedPosition.read(database).store(database);
@@ -121,6 +123,7 @@ final class SnapshotPartsTest {
       assertThat(database.property(Family.METADATA, "rocksdb.is-file-deletions-enabled")).isOne();
     } finally {
       capture.close();
+      database.db.releaseSnapshot(snapshot);
       database.release();
     }
   }
