@@ -339,7 +339,9 @@ final class SimulatedWatchers {
           cluster.coverage().hitIf(ledger.history().isConfigured(), "watch ended by a compaction");
           requireCompacted(machine, last.revision() + 1);
         }
-        if (last.reason() == Reason.COMPACTED && overTheWire != null) {
+        rejection = ", ended: " + last;
+        // As in etcd, a watch may be created and then end at once, on every attempt.
+        if (last.reason() == Reason.COMPACTED && (overTheWire != null || ending)) {
           startAgain();
         }
       }
