@@ -18,5 +18,6 @@ module dengine.kv {
   exports dengine.kv.quota;
   exports dengine.kv.range;
   exports dengine.kv.request;
+  exports dengine.kv.rows;
   exports dengine.kv.watch;
 }

@@ -1,5 +1,7 @@
 package dengine.engine;
 
+import static dengine.engine.Waiting.join;
+
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.PendingMembershipChange;
@@ -12,6 +14,7 @@ import dengine.engine.loop.LeadershipView;
 import dengine.engine.loop.LifecycleFeed;
 import dengine.engine.loop.Readiness;
 import dengine.engine.loop.ReplicaMonitor;
+import dengine.engine.loop.ServiceSupport;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.quota.DataQuota;
 import dengine.engine.recovery.NodeParts;
@@ -35,10 +38,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -80,6 +80,7 @@ public final class Node implements AutoCloseable {
   private final NodeLifecycle life;
   private final StateMachine stateMachine;
   private final DataQuota quota;
+  private final ServiceSupport services;
 
   /// From before this node's restart.
   private final Optional<MetaStore.Quarantine> quarantine;
@@ -122,6 +123,7 @@ public final class Node implements AutoCloseable {
             self -> NodeLifecycle.components(parts, recovery, self, this::stopItself),
             self -> NodeLifecycle.monitor(parts, raft, self, policy),
             this::stopItself);
+    this.services = new ServiceSupport(loop, quota, this::stopItself);
   }
 
   void start() {
@@ -195,6 +197,15 @@ public final class Node implements AutoCloseable {
   @SuppressWarnings({"exports", "InvalidBlockTag"})
   public PeerGate gate() {
     return loop.components().gate();
+  }
+
+  /// What services need from this node.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public ServiceSupport services() {
+    return services;
   }
 
   /// The random number that identifies this node's disk.
@@ -777,24 +788,6 @@ public final class Node implements AutoCloseable {
       call.fail(new NodeException.Refused(new Refusal.Overloaded("maxPendingCalls")));
     } else {
       loop.submit(call);
-    }
-  }
-
-  private static <T> T join(CompletableFuture<T> future, Duration timeout, String what) {
-    try {
-      return future.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof NodeException failure) {
-        throw failure;
-      }
-      throw new IllegalStateException(e.getCause());
-    } catch (TimeoutException e) {
-      future.cancel(false);
-      throw new NodeException.DeadlinePassed(
-          "no " + what + " within " + timeout.toMillis() + " ms");
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new NodeException.DeadlinePassed("interrupted while waiting for " + what);
     }
   }
 }

@@ -18,6 +18,7 @@ record PeerReceiver(PeerCalls calls, EventLoop loop, DataQuota quota)
     switch (message) {
       case Message.Transfer transfer when !PeerReport.isCarriedBy(transfer) ->
           loop.components().snapshots().transfers().received(from, transfer);
+      case Message.Forward.Propose call when calls.node().services().deliver(from, call) -> {}
       case Message.Forward call -> calls.received(from, call);
       default -> loop.post(new Event.Received(from, message), true);
     }

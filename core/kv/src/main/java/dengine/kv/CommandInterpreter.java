@@ -5,6 +5,7 @@ import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.LeaseRequest;
 import dengine.api.NotFoundException;
+import dengine.api.Operation;
 import dengine.api.Swap;
 import dengine.api.Transaction;
 import dengine.api.expiry.Expiry;
@@ -21,7 +22,10 @@ import dengine.kv.encoding.StoredDeadline;
 import dengine.kv.encoding.StoredRecord;
 import dengine.kv.history.LoggedChange;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.rows.RowBatch;
+import dengine.kv.rows.RowSpace;
 import dengine.kv.watch.ChangeRecorder;
+import java.util.List;
 import java.util.Objects;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +70,7 @@ public final class CommandInterpreter {
   private final Records records;
   private final LeaseTable leases;
   private final ExpiryBudget budget;
+  private final RowWriter rows;
 
   /// Stands for the current operation of a transaction.
   private final EncodedCommand step = new EncodedCommand();
@@ -97,6 +102,7 @@ public final class CommandInterpreter {
     this.records = records;
     this.leases = leases;
     this.budget = budget;
+    this.rows = new RowWriter(records);
     this.time = time;
   }
 
@@ -163,6 +169,7 @@ public final class CommandInterpreter {
       case Action.Commit(Transaction transaction) -> commit(transaction);
       case Action.Lease(LeaseRequest request) -> leases.apply(request, time, leasedKeys);
       case Action.Compact compaction -> compact(compaction);
+      case Action.ChangeRows(RowBatch batch) -> rows.apply(batch, revision, time);
       case Action.Malformed(String fault) -> EncodedCommand.malformed(revision, fault);
     };
   }
@@ -181,6 +188,9 @@ public final class CommandInterpreter {
   }
 
   private Object commit(Transaction transaction) {
+    if (putsInRowSpace(transaction) && rows.isReserved()) {
+      return RowSpace.reserved();
+    }
     deadlinesOfTransaction = new DistinctDeadlines();
     Object result =
         new TransactionRun(steps, revision, Objects.requireNonNull(work)).run(transaction);
@@ -188,7 +198,30 @@ public final class CommandInterpreter {
     return result;
   }
 
+  private static boolean putsInRowSpace(Transaction transaction) {
+    return putsInRowSpace(transaction.operations()) || putsInRowSpace(transaction.alternatives());
+  }
+
+  private static boolean putsInRowSpace(List<Operation> operations) {
+    for (Operation operation : operations) {
+      if ((operation instanceof Operation.Put put && RowSpace.contains(put.key()))
+          || (operation instanceof Operation.Nested(Transaction nested)
+              && putsInRowSpace(nested))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// To every command but a [RowBatch], a row is a key that does not exist and cannot be created.
+  private boolean isRow(EncodedCommand key) {
+    return RowSpace.contains(key.bytes, key.keyAt, key.keyLength) && rows.isReserved();
+  }
+
   private Object change(EncodedCommand command) {
+    if (isRow(command)) {
+      return command.kind == EncodedCommand.DELETE ? revision : RowSpace.reserved();
+    }
     if (command.expiry instanceof Expiry.WithLease(long lease)
         && !leases.has(lease, time, leasedKeys)) {
       return NotFoundException.lease(lease);
@@ -276,13 +309,16 @@ public final class CommandInterpreter {
     @Override
     public @Nullable Entry find(Bytes key) {
       step.setDelete(key.unsafeArray());
+      if (isRow(step)) {
+        return null;
+      }
       CommandInterpreter.this.find(step);
       return found.exists ? found.entry(key) : null;
     }
 
     @Override
     public void visit(KeyRange keys, boolean values, RecordVisitor visitor) {
-      records.visit(keys, values, time, visitor);
+      records.visit(RowSpace.visible(keys, rows::isReserved), values, time, visitor);
     }
 
     @Override

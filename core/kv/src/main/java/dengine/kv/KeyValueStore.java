@@ -1,9 +1,7 @@
 package dengine.kv;
 
 import dengine.api.Bytes;
-import dengine.api.CompactedException;
 import dengine.api.Entry;
-import dengine.api.InvalidRequestException;
 import dengine.api.KeyValue;
 import dengine.api.LeaseStatus;
 import dengine.api.Page;
@@ -19,10 +17,13 @@ import dengine.kv.command.Action;
 import dengine.kv.command.LogCommand;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.rows.RowSpace;
+import dengine.kv.rows.RowView;
 import dengine.kv.watch.ChangeRecorder;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// The key-value state machine: applies the [Command]s of the log, and serves reads. The in-memory
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /// - a [dengine.api.TransactionResult] for a [TransactionCommand],
 /// - a list of [LeaseStatus] for a lease request,
 /// - a [dengine.api.NotFoundException] for a write with a lease that has ended,
-/// - an [InvalidRequestException], returned and not thrown, for bytes that are not a command. They
+/// - an `InvalidRequestException`, returned and not thrown, for bytes that are not a command. They
 ///   change nothing on any node. [Limits] are not checked here: they may differ from node to node,
 ///   and every committed command is applied.
 ///
@@ -85,8 +86,9 @@ public interface KeyValueStore extends StateMachine {
   /// Returns 2, unless the store has a durable history. Version 1 has puts, deletes and swaps of
   /// single keys, with or without a time to live. Version 2 adds all other commands of clients.
   /// Version 3 makes the [VersionHistory] durable. Version 4 checks all lease permissions in the
-  /// log. Version 5, which the built-in stores return, has snapshots that consist of parts. A
-  /// wrapper must forward this method and [#setVersion] to support those three.
+  /// log. Version 5 has snapshots that consist of parts. Version 6, which the built-in stores
+  /// return, has the [#rows] of services. A wrapper must forward this method and [#setVersion] to
+  /// support those four.
   @Override
   default int newestVersion() {
     return 2;
@@ -112,6 +114,7 @@ public interface KeyValueStore extends StateMachine {
       case Action.Commit unused -> 2;
       case Action.Lease unused -> 2;
       case Action.Compact compact -> compact.automatic() ? VersionHistory.DURABLE_VERSION : 2;
+      case Action.ChangeRows unused -> RowSpace.VERSION;
       case Action.Malformed unused -> 1;
     };
   }
@@ -153,7 +156,7 @@ public interface KeyValueStore extends StateMachine {
 
   /// Reads several keys, all at one revision.
   ///
-  /// @throws InvalidRequestException if the total size of keys and values exceeds
+  /// @throws dengine.api.InvalidRequestException if the total size of keys and values exceeds
   ///     [Limits#maxResponseBytes] and there is more than one key
   Values getMany(List<Bytes> keys);
 
@@ -173,8 +176,9 @@ public interface KeyValueStore extends StateMachine {
 
   /// Reads a range of keys, at the current revision or at a past one. Ignores [RangeQuery#policy].
   ///
-  /// @throws CompactedException if the history does not contain the revision
-  /// @throws InvalidRequestException if the result is too large, or the revision is in the future
+  /// @throws dengine.api.CompactedException if the history does not contain the revision
+  /// @throws dengine.api.InvalidRequestException if the result is too large, or the revision is in
+  ///     the future
   default RangeResult query(RangeQuery query) {
     return collect(
         new RangeCollector(
@@ -184,6 +188,15 @@ public interface KeyValueStore extends StateMachine {
   /// Like [#query], but the collector decides how much of the range is read.
   default RangeResult collect(RangeCollector collector) {
     throw new UnsupportedOperationException("this store does not support range queries");
+  }
+
+  /// Opens a view of the rows of services, which no other read returns.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  default RowView rows() {
+    throw new UnsupportedOperationException("this store does not support tables");
   }
 
   /// The leases, without their keys.

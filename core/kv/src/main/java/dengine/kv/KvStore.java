@@ -17,12 +17,15 @@ import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.history.PinnedHistory;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.memory.MvccState;
+import dengine.kv.rows.RowSpace;
+import dengine.kv.rows.RowView;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// The in-memory key-value store.
@@ -119,7 +122,7 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public int newestVersion() {
-    return StateOutput.PARTS_VERSION;
+    return RowSpace.VERSION;
   }
 
   @Override
@@ -311,6 +314,16 @@ public final class KvStore implements KeyValueStore {
   @Override
   public RangeResult collect(RangeCollector collector) {
     return currentState().collect(collector, history);
+  }
+
+  /// Opens a view of the rows of services.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  @Override
+  public RowView rows() {
+    return currentState().rows();
   }
 
   @Override

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 /// All tests that a key-value store must pass: those of the superclasses, and here snapshots and
 /// readers that run concurrently with the writer. Extend it and implement [#create].
 @SuppressWarnings("missing-explicit-ctor") // extended in the packages of other stores
-public abstract class KeyValueStoreConformance extends HistoryConformance {
+public abstract class KeyValueStoreConformance extends RowConformance {
 
   private static final Bytes LEFT = Bytes.of("left");
   private static final Bytes RIGHT = Bytes.of("right");

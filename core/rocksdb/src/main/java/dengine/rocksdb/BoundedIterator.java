@@ -12,6 +12,7 @@ final class BoundedIterator implements AutoCloseable {
 
   final RocksIterator entries;
   private final Slice bound;
+  private final @Nullable Slice lowerBound;
   private final ReadOptions options;
 
   /// @param snapshot null for the latest state
@@ -19,15 +20,25 @@ final class BoundedIterator implements AutoCloseable {
   BoundedIterator(
       Database database, Family family, @Nullable Snapshot snapshot, byte[] end, int maxSkipped) {
     this(
-        database, family, snapshot, end, new ReadOptions().setMaxSkippableInternalKeys(maxSkipped));
+        database,
+        family,
+        snapshot,
+        null,
+        end,
+        new ReadOptions().setMaxSkippableInternalKeys(maxSkipped));
   }
 
   private BoundedIterator(
       Database database,
       Family family,
       @Nullable Snapshot snapshot,
+      byte @Nullable [] start,
       byte[] end,
       ReadOptions options) {
+    this.lowerBound = start == null ? null : new Slice(start);
+    if (lowerBound != null) {
+      options.setIterateLowerBound(lowerBound);
+    }
     this.bound = new Slice(end);
     this.options = options.setSnapshot(snapshot).setIterateUpperBound(bound);
     entries = database.db.newIterator(database.handle(family), options);
@@ -37,7 +48,12 @@ final class BoundedIterator implements AutoCloseable {
   static BoundedIterator bulk(
       Database database, Family family, @Nullable Snapshot snapshot, byte[] end) {
     return new BoundedIterator(
-        database, family, snapshot, end, new ReadOptions().setFillCache(false));
+        database, family, snapshot, null, end, new ReadOptions().setFillCache(false));
+  }
+
+  /// An iterator over a range of records, which may move backward.
+  static BoundedIterator between(Database database, Snapshot snapshot, byte[] start, byte[] end) {
+    return new BoundedIterator(database, Family.RECORDS, snapshot, start, end, new ReadOptions());
   }
 
   @Override
@@ -45,5 +61,8 @@ final class BoundedIterator implements AutoCloseable {
     entries.close();
     options.close();
     bound.close();
+    if (lowerBound != null) {
+      lowerBound.close();
+    }
   }
 }

@@ -18,6 +18,7 @@ import dengine.kv.history.HistoryView;
 import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.quota.Growth;
+import dengine.kv.rows.RowSpace;
 import dengine.rocksdb.DeadlineIndex.Due;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
 
 /// The database as it was after a batch: a RocksDB snapshot that all reads work at.
@@ -99,6 +101,16 @@ final class ReadSnapshot {
   }
 
   private byte @Nullable [] get(Bytes key, long time) {
+    return RowSpace.contains(key) && hasRows() ? null : record(key, time);
+  }
+
+  private boolean hasRows() {
+    byte[] marker = record(RowSpace.MARKER, 0);
+    return marker != null && RecordFormat.deadline(marker, 0) == RowSpace.MARKER_DEADLINE;
+  }
+
+  /// Like [#get], but also finds the rows of services.
+  byte @Nullable [] record(Bytes key, long time) {
     boolean onlyCache = CachedReads.isActive();
     byte[] stored;
     try {
@@ -166,12 +178,32 @@ final class ReadSnapshot {
         row -> row.passTo(visitor, time));
   }
 
-  /// Passes the records of a range while the visitor returns true.
+  /// Passes the records of a range, without rows, while the visitor returns true.
   private void forEach(
       Bytes from, Optional<Bytes> to, Supplier<Row.Detail> detail, Predicate<Row> visitor) {
+    forEachRecord(RowSpace.visible(new KeyRange(from, to), this::hasRows), detail, visitor);
+  }
+
+  /// Passes the records of a range in descending order, while the visitor returns true.
+  void forEachDescending(Bytes from, Bytes to, Predicate<Row> visitor) {
+    Row row = new Row(database.path);
+    try (var bounded =
+        BoundedIterator.between(database, snapshot, RecordFormat.key(from), RecordFormat.key(to))) {
+      RocksIterator records = bounded.entries;
+      for (records.seekToLast(); records.isValid(); records.prev()) {
+        row.readRecord(records, true);
+        if (!visitor.test(row)) {
+          return;
+        }
+      }
+      database.check(records);
+    }
+  }
+
+  void forEachRecord(KeyRange keys, Supplier<Row.Detail> detail, Predicate<Row> visitor) {
     Gaps latest = database.gaps.current();
     Gaps usable = latest.since() <= snapshot.getSequenceNumber() ? latest : gaps;
-    new RangeScan(database, snapshot, usable, from, to).forEach(detail, visitor);
+    new RangeScan(database, snapshot, usable, keys.from(), keys.to()).forEach(detail, visitor);
   }
 
   /// The record of a key.

@@ -29,6 +29,8 @@ import dengine.kv.history.History;
 import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.quota.Growth;
+import dengine.kv.rows.RowSpace;
+import dengine.kv.rows.RowView;
 import dengine.kv.watch.ChangeRecorder;
 import dengine.rocksdb.DeadlineIndex.Due;
 import dengine.rocksdb.Restorer.Restored;
@@ -43,6 +45,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// The key-value store on RocksDB, for more data than fits into memory. It behaves like the
@@ -339,7 +342,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public int newestVersion() {
-    return StateOutput.PARTS_VERSION;
+    return RowSpace.VERSION;
   }
 
   @Override
@@ -597,6 +600,16 @@ public final class RocksStore implements KeyValueStore {
                 snapshot.applied.revision(),
                 snapshot.applied.time(),
                 (time, visitor) -> snapshot.visit(keys, time, collector.needsValue(), visitor)));
+  }
+
+  /// Opens a view of the rows of services.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  @Override
+  public RowView rows() {
+    return new SnapshotRows(published.retain(), this::reportIfCorrupt);
   }
 
   @Override

@@ -18,7 +18,10 @@ import dengine.kv.command.Action;
 import dengine.kv.command.CommandEncoder;
 import dengine.kv.command.LogCommand;
 import dengine.kv.command.WriteId;
+import dengine.kv.rows.RowBatch;
+import dengine.kv.rows.RowSpace;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -112,7 +115,24 @@ public final class CommandTarget implements Target {
       case Action.Commit(Transaction transaction) -> PLAIN.commit(transaction);
       case Action.Lease(LeaseRequest request) -> PLAIN.lease(request);
       case Action.Compact(long revision, boolean automatic) -> PLAIN.compact(revision, automatic);
+      case Action.ChangeRows(RowBatch batch) -> encodeAgain(batch, command.body());
       case Action.Malformed _ -> command.body();
     };
+  }
+
+  /// A name that is not UTF-8 has no encoding to compare with.
+  private static byte[] encodeAgain(RowBatch batch, byte[] original) {
+    List<RowBatch.Write> writes = new ArrayList<>();
+    batch.forEach(
+        (entry, keyAt, keyLength, valueAt, valueLength) ->
+            writes.add(
+                new RowBatch.Write(
+                    Arrays.copyOfRange(entry, keyAt, keyAt + keyLength),
+                    valueLength < 0
+                        ? null
+                        : Arrays.copyOfRange(entry, valueAt, valueAt + valueLength))));
+    return Arrays.equals(RowSpace.prefix(batch.service()), batch.prefix())
+        ? RowBatch.encode(batch.service(), batch.epoch(), batch.sequence(), writes)
+        : original;
   }
 }

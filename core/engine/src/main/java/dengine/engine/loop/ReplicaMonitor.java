@@ -9,6 +9,7 @@ import dengine.engine.replica.Checkpoint;
 import dengine.engine.replica.CommitRecord;
 import dengine.engine.replica.DigestComparison;
 import dengine.engine.replica.Health;
+import dengine.engine.replica.MajorityClock;
 import dengine.engine.replica.OriginStore;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
@@ -83,6 +84,7 @@ public final class ReplicaMonitor {
   private final OriginStore origins;
   private final SnapshotTurns turns;
   private final TimeRecorder time;
+  private final MajorityClock clocks;
 
   private StateOrigin.Stored storedOrigin;
   private boolean comparesDigests;
@@ -115,6 +117,7 @@ public final class ReplicaMonitor {
     this.policy = policy;
     this.supported = new SupportedVersions(machine);
     this.digests = new DigestComparison(self, supported::mayHaveOtherDigests);
+    this.clocks = new MajorityClock(self, clock);
     this.turns = new SnapshotTurns(self, reports);
     this.time = new TimeRecorder(raft, loop, reports, machine.usesClusterTime());
     this.versions = new VersionNegotiation(self, raft, supported, reports, !policy.autoUpgrade);
@@ -325,6 +328,11 @@ public final class ReplicaMonitor {
         && (offer.session() == Repair.SESSION || offer.point().position().index() > raft.commit());
   }
 
+  /// The wall clocks of the members. Any thread.
+  public MajorityClock clocks() {
+    return clocks;
+  }
+
   /// Runs on the transfer thread.
   private void beforeSnapshotIsDurable(int sender, long index) {
     if (declinesSnapshots) {
@@ -336,6 +344,7 @@ public final class ReplicaMonitor {
   private void received(int from, PeerReport report, long now) {
     Optional<PeerReport> before = reports.current(from);
     reports.add(from, report, now);
+    clocks.reported(from, report.wallMillis(), now);
     guard.reported(from, report);
     // An older copy of the directory may not know the leader as a member.
     if (policy.syncsBeforeAcknowledging && hasLost(report.acknowledged())) {
@@ -525,7 +534,8 @@ public final class ReplicaMonitor {
             loop.components().applier().applied(),
             new PeerReport.Candidacy(policy.placement, declinesToLead(), hearsQuorum()),
             guard.terms(),
-            turns.announced());
+            turns.announced(),
+            clock.wallMillis());
     loop.components().transport().send(to, report.toMessage());
   }
 

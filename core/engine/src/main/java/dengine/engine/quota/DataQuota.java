@@ -140,6 +140,19 @@ public final class DataQuota {
     return freeBytes < Math.min(LARGE_WRITE_BYTES, capacity.limitBytes() / 16);
   }
 
+  /// By how many bytes the state may grow until the first voter is full, not counting the writes in
+  /// flight. Negative if a voter is over its limit.
+  public long freeBytes() {
+    Capacity own = machine.capacity();
+    long ceiling = own.limitBytes();
+    for (Map.Entry<Integer, Report> peer : reports.entrySet()) {
+      if (isVoter.test(peer.getKey())) {
+        ceiling = Math.min(ceiling, ceiling(peer.getKey(), peer.getValue()));
+      }
+    }
+    return ceiling - own.lastingBytes();
+  }
+
   /// See [StateMachine#bytesWritten].
   public long bytesWritten(byte[] command) {
     return machine.bytesWritten(command);

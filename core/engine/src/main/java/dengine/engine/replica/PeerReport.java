@@ -38,6 +38,7 @@ import java.util.regex.Pattern;
 /// @param applied the index of the last entry that the sender has applied
 /// @param committed the terms of the sender's committed entries; none from release 0.3.0
 /// @param snapshotTurn always [SnapshotTurn#NONE] from release 0.3.0
+/// @param wallMillis the sender's wall clock; [#NO_CLOCK] from releases up to 0.4.0
 public record PeerReport(
     String release,
     ClusterVersion newest,
@@ -57,7 +58,11 @@ public record PeerReport(
     long applied,
     Candidacy candidacy,
     LogTerms committed,
-    SnapshotTurn snapshotTurn) {
+    SnapshotTurn snapshotTurn,
+    long wallMillis) {
+
+  /// Stands for the wall clock of a release that does not report it.
+  public static final long NO_CLOCK = Long.MIN_VALUE;
 
   /// The maximum number of checkpoints in each list.
   public static final int MAX_CHECKPOINTS = 8;
@@ -101,7 +106,7 @@ public record PeerReport(
     byte[] zone = candidacy.placement.zone().getBytes(StandardCharsets.US_ASCII);
     ByteBuffer out =
         ByteBuffer.allocate(
-            83
+            91
                 + zone.length
                 + name.length
                 + 16 * (latest.size() + replies.size())
@@ -123,6 +128,7 @@ public record PeerReport(
     out.putLong(applied);
     out.put((byte) candidacy.placement.priority()).put((byte) zone.length).put(zone);
     committed.write(out);
+    out.putLong(wallMillis);
     return new Message.Transfer.Piece(0, Position.ORIGIN, MAGIC, 0, out.array());
   }
 
@@ -166,7 +172,8 @@ public record PeerReport(
             (flags & 16) != 0,
             (flags & 32) != 0),
         in.hasRemaining() ? LogTerms.read(in) : LogTerms.NONE,
-        snapshotTurn(flags));
+        snapshotTurn(flags),
+        in.remaining() >= Long.BYTES ? in.getLong() : NO_CLOCK);
   }
 
   private static SnapshotTurn snapshotTurn(int flags) {

@@ -464,7 +464,8 @@ final class OwnHealthTest {
         0,
         new PeerReport.Candidacy(Placement.DEFAULT, false, true),
         LogTerms.NONE,
-        SnapshotTurn.NONE);
+        SnapshotTurn.NONE,
+        PeerReport.NO_CLOCK);
   }
 
   static PeerReport report(Health health, long heard, Checkpoint... latest) {
@@ -492,6 +493,7 @@ final class OwnHealthTest {
         5,
         new PeerReport.Candidacy(new Placement(7, "east"), true, false),
         LogTerms.NONE.with(new Position(5, 1)),
-        SnapshotTurn.WAITING);
+        SnapshotTurn.WAITING,
+        PeerReport.NO_CLOCK);
   }
 }

@@ -35,6 +35,7 @@ final class Reports {
         0,
         new PeerReport.Candidacy(Placement.DEFAULT, false, true),
         LogTerms.NONE,
-        turn);
+        turn,
+        PeerReport.NO_CLOCK);
   }
 }

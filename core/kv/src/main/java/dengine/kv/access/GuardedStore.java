@@ -27,6 +27,7 @@ import dengine.kv.command.CommandCost;
 import dengine.kv.command.LogCommand;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.rows.RowView;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,6 +62,7 @@ public final class GuardedStore implements KeyValueStore {
 
   private final KeyValueStore inner;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+  private volatile Runnable rowsListener = () -> {};
   private volatile AccessRules rules;
   private volatile boolean hasRules;
   private volatile boolean checksLeasesInLog;
@@ -110,6 +112,12 @@ public final class GuardedStore implements KeyValueStore {
     listeners.add(task);
   }
 
+  /// Sets what runs after rows may have changed, on the applying thread, before the change is
+  /// acknowledged.
+  public void whenRowsChange(Runnable task) {
+    rowsListener = task;
+  }
+
   /// Rejects a command before it is proposed, which spares the log. The decision that counts is
   /// made when the entry is applied. Only while the cluster version is too old to check leases
   /// there, they are checked here, against this node's state, which may be behind.
@@ -150,6 +158,7 @@ public final class GuardedStore implements KeyValueStore {
   private int applyPart(Batch batch, int from) {
     AuthorizedBatch part = new AuthorizedBatch(batch, from, rules);
     boolean changesRules = false;
+    boolean changesRows = false;
     int next = from;
     for (; next < batch.size() && !changesRules && !part.isFull(); next++) {
       if (!batch.isCommand(next)) {
@@ -170,12 +179,16 @@ public final class GuardedStore implements KeyValueStore {
       }
       if (error == null) {
         part.add(command, caller);
+        changesRows |= command.changesRows();
       } else {
         batch.complete(next, error);
         part.skip();
       }
     }
     inner.apply(part);
+    if (changesRows) {
+      rowsListener.run();
+    }
     if (changesRules && next <= batch.size()) {
       changed();
     }
@@ -246,6 +259,7 @@ public final class GuardedStore implements KeyValueStore {
     try {
       restore.run();
       changed();
+      rowsListener.run();
     } finally {
       restoringFrom = -1;
     }
@@ -324,7 +338,9 @@ public final class GuardedStore implements KeyValueStore {
       return true;
     }
     // Asking the in-memory store, which has nothing to add, would copy the command.
-    return (!parsed.isOfOneKey() && CommandCost.dependsOnData(parsed.action()))
+    return (!parsed.isOfOneKey()
+            && !parsed.changesRows()
+            && CommandCost.dependsOnData(parsed.action()))
         || (!(inner instanceof KvStore) && inner.mayTakeLong(parsed.body()));
   }
 
@@ -460,6 +476,11 @@ public final class GuardedStore implements KeyValueStore {
   @Override
   public RangeResult collect(RangeCollector collector) {
     return inner.collect(collector);
+  }
+
+  @Override
+  public RowView rows() {
+    return inner.rows();
   }
 
   @Override

@@ -33,6 +33,7 @@ public final class LeasePermissions {
       case Action.Lease(LeaseRequest request) ->
           request instanceof LeaseRequest.Renew renew ? renew.ids() : List.of();
       case Action.Compact unused -> List.of();
+      case Action.ChangeRows unused -> List.of();
       case Action.Malformed unused -> List.of();
     };
   }

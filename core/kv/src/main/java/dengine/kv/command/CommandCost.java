@@ -20,6 +20,7 @@ public final class CommandCost {
       case Action.Commit(Transaction transaction) -> hasRange(transaction);
       case Action.Lease(LeaseRequest request) -> request instanceof LeaseRequest.Revoke;
       case Action.Compact unused -> true;
+      case Action.ChangeRows unused -> false;
       case Action.Malformed unused -> false;
     };
   }

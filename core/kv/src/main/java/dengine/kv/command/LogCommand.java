@@ -5,6 +5,7 @@ import static dengine.kv.encoding.EncodedCommand.VERSION;
 import dengine.api.InvalidRequestException;
 import dengine.kv.encoding.BigEndian;
 import dengine.kv.encoding.EncodedCommand;
+import dengine.kv.rows.RowBatch;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 ///           kind 6       see TransactionCodec
 ///           kind 7       see LeaseCodec
 ///           kind 8       revision      8 bytes, then a byte 1 if the compaction is automatic
+///           kind 11      see RowBatch
 /// ```
 ///
 /// Any bytes can be parsed: those that are not a command yield [Action.Malformed]. The body is
@@ -125,6 +127,11 @@ public final class LogCommand {
     return begins(bodyAt, TRANSACTION, HEAD_BYTES + 1);
   }
 
+  /// Whether the body has the kind of an [Action.ChangeRows].
+  public boolean changesRows() {
+    return begins(bodyAt, RowBatch.KIND, HEAD_BYTES + 1);
+  }
+
   /// Whether the body has the kind of an [Action.WriteKey].
   public boolean isOfOneKey() {
     return bodyLength() >= HEAD_BYTES && EncodedCommand.isOfOneKey(bytes[bodyAt + 1]);
@@ -163,6 +170,9 @@ public final class LogCommand {
     }
     if (begins(bodyAt, LEASE, LeaseCodec.HEAD_BYTES + 1)) {
       return parseWith(source -> new Action.Lease(LeaseCodec.read(source)));
+    }
+    if (changesRows()) {
+      return parseWith(source -> new Action.ChangeRows(RowBatch.read(source)));
     }
     boolean automatic =
         bodyLength() == COMPACTION_BYTES + 1 && bytes[bytes.length - 1] == AUTOMATIC;

@@ -2,6 +2,7 @@ package dengine.kv.memory;
 
 import dengine.api.Bytes;
 import dengine.api.Entry;
+import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Page;
 import dengine.api.RangeQuery;
@@ -26,13 +27,18 @@ import dengine.kv.history.PinnedHistory;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.memory.Slabs.Slab;
 import dengine.kv.quota.Growth;
+import dengine.kv.rows.RowSpace;
+import dengine.kv.rows.RowView;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// The state of a [dengine.kv.KvStore] under multi-version concurrency control (MVCC): one thread
@@ -181,11 +187,12 @@ public final class MvccState {
   private void visit(
       PublishedRevision now, RangeQuery query, long time, boolean values, RecordVisitor visitor) {
     VersionedRecords.Cursor record = records.new Cursor(now.revision());
-    byte[] end = query.keys().to().map(Bytes::unsafeArray).orElse(null);
+    KeyRange keys = RowSpace.visible(query.keys(), () -> hasRows(now));
+    byte[] end = keys.to().map(Bytes::unsafeArray).orElse(null);
     now.keys()
         .visit(
             records,
-            RangeCollector.from(query.keys()).unsafeArray(),
+            RangeCollector.from(keys).unsafeArray(),
             slot -> {
               record.moveTo(slot);
               return RecordLayout.visit(record.slab, record.at, end, time, values, visitor);
@@ -230,11 +237,14 @@ public final class MvccState {
   /// Adds a record to a page, unless it has expired.
   ///
   /// @return false if the page is full, or its prefix ends
-  private static boolean addToPage(PublishedRevision now, byte[] slab, int at, PageBuilder page) {
+  private boolean addToPage(PublishedRevision now, byte[] slab, int at, PageBuilder page) {
     if (!RecordLayout.startsWith(slab, at, page.prefix().unsafeArray())) {
       return false;
     }
     Bytes key = Bytes.wrap(RecordLayout.key(slab, at));
+    if (isRow(key, now)) {
+      return false;
+    }
     if (now.hasExpired(slab, at)) {
       return page.goesOnAfter(key);
     }
@@ -291,16 +301,80 @@ public final class MvccState {
     return new SnapshotView(records, published, leases().stored(), history, unpin);
   }
 
+  /// The rows as they are now, pinned until the view is closed.
+  public RowView rows() {
+    int pin = pins.pin(published.revision());
+    return new PinnedRows(pin, published);
+  }
+
+  private final class PinnedRows implements RowView {
+    private final int pin;
+    private final PublishedRevision revision;
+
+    PinnedRows(int pin, PublishedRevision revision) {
+      this.pin = pin;
+      this.revision = revision;
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+      return readRecord(
+          Bytes.wrap(key), revision, (unused, slab, at) -> RecordLayout.value(slab, at));
+    }
+
+    @Override
+    public void visit(
+        byte[] from, byte[] to, boolean descending, BiPredicate<byte[], byte[]> visitor) {
+      VersionedRecords.Cursor record = records.new Cursor(revision.revision());
+      IntPredicate slots =
+          slot -> {
+            record.moveTo(slot);
+            byte[] key = RecordLayout.key(record.slab, record.at);
+            boolean inRange =
+                descending
+                    ? Arrays.compareUnsigned(key, from) >= 0
+                    : Arrays.compareUnsigned(key, to) < 0;
+            return inRange && visitor.test(key, RecordLayout.value(record.slab, record.at));
+          };
+      var unused =
+          descending
+              ? revision.keys().visitBelow(records, to, slots)
+              : revision.keys().visit(records, from, slots);
+    }
+
+    @Override
+    public void close() {
+      pins.release(pin);
+    }
+  }
+
   /// What a read makes of the record it found.
   private interface Result<T> {
     T of(Bytes key, byte[] slab, int at);
   }
 
-  /// Reads a key at a pinned revision, or at the newest one.
+  /// Reads a client's key. The space of rows is never released, so it is checked after the read.
+  private <T> @Nullable T read(Bytes key, @Nullable PublishedRevision pinned, Result<T> result) {
+    T found = readRecord(key, pinned, result);
+    return found == null || isRow(key, pinned) ? null : found;
+  }
+
+  private boolean isRow(Bytes key, @Nullable PublishedRevision pinned) {
+    return RowSpace.contains(key) && hasRows(pinned);
+  }
+
+  private boolean hasRows(@Nullable PublishedRevision pinned) {
+    Long deadline =
+        readRecord(RowSpace.MARKER, pinned, (unused, slab, at) -> RecordLayout.deadline(slab, at));
+    return deadline != null && deadline == RowSpace.MARKER_DEADLINE;
+  }
+
+  /// Reads a record at a pinned revision, or at the newest one.
   ///
   /// The revision must be loaded before the record: a record that is the newest now and published a
   /// moment later may have been replaced within its own batch, and then no reader may see it.
-  private <T> @Nullable T read(Bytes key, @Nullable PublishedRevision pinned, Result<T> result) {
+  private <T> @Nullable T readRecord(
+      Bytes key, @Nullable PublishedRevision pinned, Result<T> result) {
     byte[] bytes = key.unsafeArray();
     long hash = ByteHash.of(seed, bytes, 0, bytes.length);
     for (; ; ) {

@@ -344,6 +344,13 @@ final class OrderedIndex {
     ///
     /// @return whether the visitor wants more
     boolean visitAll(IntPredicate visitor);
+
+    /// Calls `visitor` with the slots of the keys below `end` in descending order, until it returns
+    /// false.
+    ///
+    /// @param end null for all keys
+    /// @return whether the visitor wants more
+    boolean visitBelow(VersionedRecords records, byte @Nullable [] end, IntPredicate visitor);
   }
 
   /// Slots in ascending order of their keys.
@@ -389,6 +396,18 @@ final class OrderedIndex {
     @Override
     public boolean visitAll(IntPredicate visitor) {
       return visitFrom(0, visitor);
+    }
+
+    @Override
+    public boolean visitBelow(
+        VersionedRecords records, byte @Nullable [] end, IntPredicate visitor) {
+      int below = end == null ? count : lowerBound(records, end, 0, end.length);
+      for (int i = below - 1; i >= 0; i--) {
+        if (!visitor.test(slots[i])) {
+          return false;
+        }
+      }
+      return true;
     }
 
     private boolean visitFrom(int first, IntPredicate visitor) {
@@ -454,6 +473,18 @@ final class OrderedIndex {
     @Override
     public boolean visitAll(IntPredicate visitor) {
       return visitFrom(0, visitor);
+    }
+
+    @Override
+    public boolean visitBelow(
+        VersionedRecords records, byte @Nullable [] end, IntPredicate visitor) {
+      int last = end == null ? count - 1 : childOf(end, 0, end.length);
+      for (int i = last; i >= 0; i--) {
+        if (!children[i].visitBelow(records, i == last ? end : null, visitor)) {
+          return false;
+        }
+      }
+      return true;
     }
 
     private boolean visitFrom(int first, IntPredicate visitor) {

@@ -13,6 +13,7 @@ import dengine.kv.command.WriteId;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.encoding.StoredDeadline;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.rows.RowBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -106,6 +107,8 @@ public final class Growth {
       case Action.Lease(LeaseRequest request) ->
           request instanceof LeaseRequest.Grant ? LeaseTable.LEASE_BYTES : 0;
       case Action.Compact unused -> 0;
+      // A service's runner checks the quota for each command, so that one cannot fail its batch.
+      case Action.ChangeRows(RowBatch batch) -> credit == Credit.NONE ? batch.writtenBytes() : 0;
       case Action.Malformed unused -> 0;
     };
   }

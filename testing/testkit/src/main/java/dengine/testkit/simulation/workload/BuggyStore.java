@@ -31,6 +31,7 @@ import dengine.kv.history.History;
 import dengine.kv.history.LoggedChange;
 import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.lease.LeaseTable;
+import dengine.kv.rows.RowView;
 import dengine.kv.watch.ChangeRecorder;
 import dengine.testkit.simulation.machine.ForwardingBatch;
 import dengine.testkit.simulation.machine.NodeProcess;
@@ -333,6 +334,11 @@ final class BuggyStore implements KeyValueStore {
   @Override
   public RangeResult collect(RangeCollector collector) {
     return honest.collect(collector);
+  }
+
+  @Override
+  public RowView rows() {
+    return honest.rows();
   }
 
   @Override

@@ -1,0 +1,21 @@
+package dengine.kv.rows;
+
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/// The records of a store at one revision, including those in the [RowSpace]. The store keeps that
+/// revision until the view is closed. Not thread-safe: closing it during a read is unsafe.
+public interface RowView extends AutoCloseable {
+
+  /// A copy of a row's value; null if it does not exist.
+  byte @Nullable [] get(byte[] key);
+
+  /// Passes copies of the keys and values in a range, until the visitor returns false.
+  ///
+  /// @param to exclusive
+  void visit(byte[] from, byte[] to, boolean descending, BiPredicate<byte[], byte[]> visitor);
+
+  /// Must be called exactly once.
+  @Override
+  void close();
+}

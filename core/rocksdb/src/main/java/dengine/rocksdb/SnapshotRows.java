@@ -1,0 +1,54 @@
+package dengine.rocksdb;
+
+import dengine.api.Bytes;
+import dengine.api.KeyRange;
+import dengine.api.KeyValue;
+import dengine.engine.spi.StorageException;
+import dengine.kv.rows.RowView;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// The rows of services in a snapshot, which this view holds until it is closed.
+record SnapshotRows(ReadSnapshot snapshot, RocksChangeLog.Failures failures) implements RowView {
+
+  @Override
+  public byte @Nullable [] get(byte[] key) {
+    try {
+      byte[] stored = snapshot.record(Bytes.wrap(key), 0);
+      return stored == null ? null : RecordFormat.content(stored);
+    } catch (StorageException unreadable) {
+      throw reported(unreadable);
+    }
+  }
+
+  @Override
+  public void visit(
+      byte[] from, byte[] to, boolean descending, BiPredicate<byte[], byte[]> visitor) {
+    Predicate<Row> rows =
+        row -> {
+          KeyValue record = row.keyValue();
+          return visitor.test(record.key().unsafeArray(), record.value().unsafeArray());
+        };
+    try {
+      if (descending) {
+        snapshot.forEachDescending(Bytes.wrap(from), Bytes.wrap(to), rows);
+      } else {
+        KeyRange keys = KeyRange.of(Bytes.wrap(from), Bytes.wrap(to));
+        snapshot.forEachRecord(keys, () -> Row.Detail.VALUE, rows);
+      }
+    } catch (StorageException unreadable) {
+      throw reported(unreadable);
+    }
+  }
+
+  private StorageException reported(StorageException failure) {
+    failures.report(snapshot.database, failure);
+    return failure;
+  }
+
+  @Override
+  public void close() {
+    snapshot.release();
+  }
+}
