@@ -37,6 +37,7 @@ final class RemoteSubscription<E> implements Subscription {
   /// @param listeners runs the application's code
   record Source<E>(
       CallDispatcher dispatcher,
+      ServiceCommands commands,
       ClientLoop loop,
       Executor listeners,
       Json<E> events,
@@ -65,7 +66,7 @@ final class RemoteSubscription<E> implements Subscription {
       var unused =
           source
               .dispatcher()
-              .submit(ServiceCommands.events(position, WAIT), source.deadline().plus(WAIT))
+              .submit(source.commands().events(position, WAIT), source.deadline().plus(WAIT))
               .whenComplete(this::fetched);
     }
   }

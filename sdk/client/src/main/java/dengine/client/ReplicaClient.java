@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -65,6 +66,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
 
   private final CallDispatcher dispatcher;
   private final CallSpans spans;
+  private final ServiceCommands commands;
   private final Duration deadline;
   private final ServiceFormats formats = new ServiceFormats();
   private final Queue<RemoteSubscription<E>> subscriptions =
@@ -83,6 +85,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
     Tracing tracing = settings.tracing;
     this.spans = tracing == null ? CallSpans.global(cluster) : tracing.spans(cluster);
     this.deadline = settings.deadline;
+    this.commands = new ServiceCommands(settings.service);
     this.dispatcher = new CallDispatcher(settings.endpoints, settings.options(), loop);
     Executor listeners = settings.listeners;
     if (listeners == null) {
@@ -96,7 +99,8 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
     this.feed =
         events == null
             ? null
-            : new RemoteSubscription.Source<>(dispatcher, loop, listeners, events, deadline);
+            : new RemoteSubscription.Source<>(
+                dispatcher, commands, loop, listeners, events, deadline);
   }
 
   /// Connects in the background, with the defaults; calls wait for a connection within their
@@ -133,7 +137,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
   @Override
   public <R extends @Nullable Object> R submit(Command<R> command, Duration timeout) {
     Format format = formats.of(command);
-    var call = ServiceCommands.submit(format.encode(command));
+    var call = commands.submit(format.encode(command));
     return format.result(GrpcClient.await(dispatcher, () -> send(call, timeout), true));
   }
 
@@ -147,13 +151,13 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
       Command<R> command, Duration timeout) {
     return start(
         () -> formats.of(command),
-        format -> send(ServiceCommands.submit(format.encode(command)), timeout));
+        format -> send(commands.submit(format.encode(command)), timeout));
   }
 
   @Override
   public <R extends @Nullable Object> R query(Query<R> query, ReadPolicy policy) {
     Format format = formats.of(query);
-    var call = ServiceCommands.query(format.encode(query), policy);
+    var call = commands.query(format.encode(query), policy);
     return format.result(GrpcClient.await(dispatcher, () -> send(call, deadline), false));
   }
 
@@ -167,7 +171,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
       Query<R> query, ReadPolicy policy) {
     return start(
         () -> formats.of(query),
-        format -> send(ServiceCommands.query(format.encode(query), policy), deadline));
+        format -> send(commands.query(format.encode(query), policy), deadline));
   }
 
   private <T> CompletableFuture<T> send(ClientCommand<T> call, Duration timeout) {
@@ -217,7 +221,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
     var unused = feed();
     EventPage end =
         GrpcClient.await(
-            dispatcher, () -> dispatcher.submit(ServiceCommands.endOfFeed(), deadline), false);
+            dispatcher, () -> dispatcher.submit(commands.endOfFeed(), deadline), false);
     return subscribe(end.getPosition(), listener);
   }
 
@@ -286,10 +290,29 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
     private @Nullable TlsFiles tls;
     private @Nullable Tracing tracing;
     private String serverName = "";
+    private String service = "";
+    private String user = "";
+    private Callable<char[]> password = () -> new char[0];
 
     private Builder(Class<E> events, String... endpoints) {
       this.endpoints = GrpcClient.Builder.parse(String.join(",", endpoints));
       this.events = events == Void.class ? null : Json.variants(events);
+    }
+
+    /// Names the service. That is only needed if the cluster runs several that have events, or a
+    /// command or a query with the same name.
+    public Builder<E> service(String name) {
+      service = Objects.requireNonNull(name, "name");
+      return this;
+    }
+
+    /// Authenticates with a password, for a service with tables in a cluster that has users.
+    /// Without TLS, the password is sent in plaintext.
+    public Builder<E> user(String name, char[] secret) {
+      user = Objects.requireNonNull(name, "name");
+      char[] own = secret.clone();
+      password = () -> own;
+      return this;
     }
 
     /// Sets the timeout for each call, including retries. The default is 5 seconds.
@@ -365,8 +388,11 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
       }
       Libraries.requireCompatible();
       ClientTls secured = tls == null ? null : new ClientTls(tls);
-      return new ReplicaClient<>(
-          this, new NettyLoop(ClientOptions.CONNECT_TIMEOUT, secured, serverName));
+      NettyLoop network = new NettyLoop(ClientOptions.CONNECT_TIMEOUT, secured, serverName);
+      if (!user.isEmpty()) {
+        network.authenticate(user, password);
+      }
+      return new ReplicaClient<>(this, network);
     }
   }
 }

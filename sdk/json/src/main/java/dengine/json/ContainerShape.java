@@ -46,6 +46,10 @@ record ContainerShape(
           Collection<@Nullable Object> collection = (Collection<@Nullable Object>) target;
           collection.clear();
           collection.addAll(items);
+          if (dialect == Dialect.ROW && collection.size() < items.size()) {
+            throw new JsonException(
+                "the set would lose an element, because two of them are equal in this release");
+          }
         }
       } catch (RuntimeException failure) {
         throw new JsonException(
@@ -211,7 +215,7 @@ record ContainerShape(
       if (!Containers.isImmutable(value)) {
         visit.mutable(value);
       }
-    } else if (dialect == Dialect.MESSAGE && Containers.isSorted(sample)) {
+    } else if (dialect != Dialect.RELEASED && Containers.isSorted(sample)) {
       Containers.requireSameComparator(value, sample);
     }
   }

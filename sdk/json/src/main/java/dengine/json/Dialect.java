@@ -7,6 +7,9 @@ enum Dialect {
   RELEASED(255, 1000),
   /// Commands, results and events, which may come from remote callers.
   MESSAGE(255, 255),
+
+  /// The rows of tables. Another release may have added components to them.
+  ROW(255, 255),
   /// Snapshots. They may contain mutable objects, and numbers of any size.
   STATE(1000, 1000);
 

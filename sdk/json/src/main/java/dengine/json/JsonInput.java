@@ -10,7 +10,9 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,7 @@ final class JsonInput {
   private int limit;
   private long consumed;
   private int depth;
+  private @Nullable BiConsumer<Object, String> unknownListener;
 
   private JsonInput(Dialect dialect, @Nullable Reader source, char[] buffer, int limit) {
     this.dialect = dialect;
@@ -47,8 +50,13 @@ final class JsonInput {
   }
 
   static JsonInput of(Dialect dialect, byte[] utf8) throws JsonException {
+    return of(dialect, utf8, 0);
+  }
+
+  static JsonInput of(Dialect dialect, byte[] utf8, int from) throws JsonException {
     try {
-      CharBuffer text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8));
+      CharBuffer text =
+          StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8).position(from));
       return new JsonInput(dialect, null, text.array(), text.limit());
     } catch (CharacterCodingException malformed) {
       throw new JsonException("the JSON is not valid UTF-8", malformed);
@@ -192,6 +200,43 @@ final class JsonInput {
       case 'f' -> word("false").equals("false");
       default -> ZERO.matcher(scalar("a value")).matches();
     };
+  }
+
+  void skipValue() throws IOException {
+    int first = peek();
+    if (first == '{' || first == '[') {
+      char closing = first == '{' ? '}' : ']';
+      for (boolean more = open((char) first, closing); more; more = more(closing)) {
+        if (first == '{') {
+          var unused = name();
+        }
+        skipValue();
+      }
+    } else if (!skipNull()) {
+      var unused = scalar("a value");
+    }
+  }
+
+  /// The current position, for [#copySince]. Not for a stream.
+  int offset() {
+    return position;
+  }
+
+  void copySince(int offset, StringBuilder target) {
+    target.append(buffer, offset, position - offset);
+  }
+
+  /// Sets what gets each object of a row that has unknown components, with their JSON.
+  void reportUnknown(BiConsumer<Object, String> listener) {
+    unknownListener = listener;
+  }
+
+  boolean reportsUnknown() {
+    return unknownListener != null;
+  }
+
+  void foundUnknown(Object object, String json) {
+    Objects.requireNonNull(unknownListener).accept(object, json);
   }
 
   void end() throws IOException {

@@ -3,6 +3,7 @@ package dengine.json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Prints JSON without whitespace. Used by one thread, for one value.
@@ -16,6 +17,7 @@ final class JsonOutput {
   private final StringBuilder text = new StringBuilder(128);
   private boolean needsComma;
   private long opened;
+  private @Nullable Function<Object, @Nullable String> unknownComponents;
 
   /// @param sink null to collect the text for [#toBytes]
   JsonOutput(Dialect dialect, @Nullable OutputStream sink) {
@@ -63,6 +65,18 @@ final class JsonOutput {
     string(name);
     text.append(':');
     needsComma = false;
+  }
+
+  /// Sets what returns the JSON of an object's unknown components, or null if it has none.
+  void appendToObjects(Function<Object, @Nullable String> components) {
+    unknownComponents = components;
+  }
+
+  void unknownComponentsOf(Object object) {
+    String json = unknownComponents == null ? null : unknownComponents.apply(object);
+    if (json != null) {
+      literal(json);
+    }
   }
 
   void literal(String literal) {

@@ -48,6 +48,7 @@ final class Members {
   private final List<String> names;
   private final Map<String, Integer> indexes = new HashMap<>();
   private final TypeAdapter<Object> adapter;
+  private final @Nullable DataClass dataClass;
 
   // Reused, because their superclasses allocate 2.5 KB of buffers. A caller that finds none, since
   // another thread has it, creates its own.
@@ -55,7 +56,9 @@ final class Members {
   private final AtomicReference<@Nullable Source> idleSource = new AtomicReference<>();
 
   /// @param names for each field, its name and then its alternate names
-  Members(Gson gson, Type type, List<List<String>> names) {
+  /// @param dataClass null to let Gson create the instances
+  Members(Gson gson, Type type, List<List<String>> names, @Nullable DataClass dataClass) {
+    this.dataClass = dataClass;
     this.type = type;
     this.names = names.stream().map(all -> all.get(0)).toList();
     this.adapter = builtIn(gson, type);
@@ -74,11 +77,6 @@ final class Members {
   @SuppressWarnings("unchecked") // callers pass it only values of that type
   static TypeAdapter<Object> builtIn(Gson gson, Type type) {
     return (TypeAdapter<Object>) gson.getDelegateAdapter(PASS_THROUGH, TypeToken.get(type));
-  }
-
-  /// The index of a field, or -1.
-  int indexOf(String name) {
-    return indexes.getOrDefault(name, -1);
   }
 
   @Nullable Object[] absent() {
@@ -106,7 +104,11 @@ final class Members {
   }
 
   Object create(@Nullable Object[] values) throws JsonException {
-    return read(adapter, values);
+    try {
+      return dataClass == null ? read(adapter, values) : dataClass.create(values);
+    } catch (ReflectiveOperationException failure) {
+      throw failed("cannot create ", failure);
+    }
   }
 
   /// Sets the fields of an existing object. This is slow, and meant for once per snapshot.

@@ -12,19 +12,30 @@ final class ObjectShape implements Shape {
   /// @param location the class and the field, for error messages
   record Member(String name, long nameHash, String location, Shape shape) {}
 
+  /// Stands for the index of a component whose stored values are dropped.
+  static final int REMOVED = -2;
+
+  private static final int UNKNOWN = -1;
   private static final int LAST_PASS = 2;
 
   private final Class<?> type;
   private final boolean isRecord;
   private final Members access;
   private final List<Member> members;
+  private final Map<String, Integer> indexes;
 
   /// @param members filled in later, because a type may contain itself
-  ObjectShape(Class<?> type, Members access, List<Member> members) {
+  /// @param indexes of the members, by each name that is read
+  ObjectShape(Class<?> type, Members access, List<Member> members, Map<String, Integer> indexes) {
+    this.indexes = indexes;
     this.type = type;
     this.isRecord = type.isRecord();
     this.access = access;
     this.members = members;
+  }
+
+  List<Member> members() {
+    return members;
   }
 
   /// The shape of a whole state, whose collections are restored into those of `initial`.
@@ -41,7 +52,7 @@ final class ObjectShape implements Shape {
       }
       refilled.add(new Member(member.name(), member.nameHash(), member.location(), shape));
     }
-    return new ObjectShape(type, access, refilled);
+    return new ObjectShape(type, access, refilled, indexes);
   }
 
   @Override
@@ -57,24 +68,30 @@ final class ObjectShape implements Shape {
         throw problem.in(member.location());
       }
     }
+    out.unknownComponentsOf(value);
     out.close('}');
   }
 
   @Override
   public Object read(JsonInput in) throws IOException {
-    @Nullable Object[] values = readFields(in);
+    StringBuilder unknown = in.reportsUnknown() ? new StringBuilder() : null;
+    @Nullable Object[] values = readFields(in, unknown);
     for (int i = 0; isRecord && i < values.length; i++) {
       if (values[i] == Members.Mark.ABSENT
           && members.get(i).shape() instanceof OptionalShape optional) {
         values[i] = optional.ofNull();
       }
     }
-    return access.create(values);
+    Object created = access.create(values);
+    if (unknown != null && !unknown.isEmpty()) {
+      in.foundUnknown(created, unknown.toString());
+    }
+    return created;
   }
 
   /// Reads a whole state. The collections are filled after the other fields are set.
   Object readInto(Object initial, JsonInput in) throws IOException {
-    @Nullable Object[] values = readFields(in);
+    @Nullable Object[] values = readFields(in, null);
     @Nullable Object[] initialValues = access.get(initial);
     @Nullable Object[] contents = values.clone();
     for (int i = 0; i < values.length; i++) {
@@ -154,13 +171,23 @@ final class ObjectShape implements Shape {
             .formatted(actual, declared));
   }
 
-  private @Nullable Object[] readFields(JsonInput in) throws IOException {
+  /// @param unknown collects the fields of a row that the type does not have; null to skip them
+  private @Nullable Object[] readFields(JsonInput in, @Nullable StringBuilder unknown)
+      throws IOException {
     @Nullable Object[] values = access.absent();
     for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
+      int start = in.offset();
       String name = in.name();
-      int index = access.indexOf(name);
+      int index = indexes.getOrDefault(name, UNKNOWN);
       if (index < 0) {
-        skipUnknown(name, in);
+        if (in.dialect() != Dialect.ROW) {
+          skipUnknown(name, in);
+        } else {
+          in.skipValue();
+          if (unknown != null && index == UNKNOWN) {
+            in.copySince(start, unknown.isEmpty() ? unknown : unknown.append(','));
+          }
+        }
         continue;
       }
       Member member = members.get(index);

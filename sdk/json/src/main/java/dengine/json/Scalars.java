@@ -74,11 +74,11 @@ final class Scalars {
 
   /// Gson supplies the names, because release 0.3.0 honored its annotations, and wrote the keys of
   /// maps with `toString`.
-  static ScalarShape ofEnum(Class<?> type, TypeAdapter<Object> gson) {
+  static ScalarShape ofEnum(Class<?> type, TypeAdapter<Object> gson, StoredNames stored) {
     Map<Object, String> names = new LinkedHashMap<>();
     Map<String, Object> constants = new HashMap<>();
     for (Object constant : type.getEnumConstants()) {
-      String name = gson.toJsonTree(constant).getAsString();
+      String name = stored.of(type, gson.toJsonTree(constant).getAsString());
       names.put(constant, name);
       constants.put(name, constant);
     }

@@ -15,8 +15,10 @@ import java.lang.reflect.TypeVariable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
@@ -35,8 +37,21 @@ final class Shapes {
   private final Gson gson = Members.gson().create();
   private final Map<TypeToken<?>, Shape> known = new HashMap<>();
 
+  private final IdentityHashMap<Shape, Class<?>> classes = new IdentityHashMap<>();
+  private final StoredNames stored;
+
   Shapes(Dialect dialect) {
+    this(dialect, StoredNames.UNCHANGED);
+  }
+
+  Shapes(Dialect dialect, StoredNames stored) {
     this.dialect = dialect;
+    this.stored = stored;
+  }
+
+  /// The class for which [#of] has returned a shape.
+  Class<?> classOf(Shape shape) {
+    return Objects.requireNonNull(classes.get(shape));
   }
 
   Shape of(Type type) {
@@ -47,13 +62,14 @@ final class Shapes {
     if (shape == null) {
       shape = create(type, Types.raw(type));
       known.put(TypeToken.get(type), shape);
+      classes.put(shape, Types.raw(type));
     }
     return shape;
   }
 
   Shape variants(Collection<Class<?>> types) {
     VariantShape shape = new VariantShape();
-    types.forEach(type -> shape.add(type, of(type)));
+    types.forEach(type -> shape.add(type.getSimpleName(), type, of(type)));
     return shape;
   }
 
@@ -99,7 +115,7 @@ final class Shapes {
     if (Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)) {
       return container(type, raw);
     }
-    if (raw.isRecord()) {
+    if (raw.isRecord() || isDataClass(raw)) {
       return declare(type, object(type, raw));
     }
     if (dialect == Dialect.STATE && isPlainClass(raw)) {
@@ -121,7 +137,7 @@ final class Shapes {
       return OptionalShape.ofDouble(of(Double.class));
     }
     return raw.isEnum()
-        ? Scalars.ofEnum(raw, reflect(raw, () -> Members.builtIn(gson, raw)))
+        ? Scalars.ofEnum(raw, reflect(raw, () -> Members.builtIn(gson, raw)), stored)
         : Scalars.of(raw);
   }
 
@@ -129,7 +145,7 @@ final class Shapes {
     VariantShape shape = new VariantShape();
     known.put(TypeToken.get(type), shape);
     for (Class<?> variant : raw.getPermittedSubclasses()) {
-      shape.add(variant, of(Types.variant(type, variant)));
+      shape.add(stored.of(raw, variant.getSimpleName()), variant, of(Types.variant(type, variant)));
     }
     return shape;
   }
@@ -182,25 +198,51 @@ final class Shapes {
   }
 
   private ObjectShape object(Type type, Class<?> raw) {
-    List<Field> fields = fields(raw).filter(field -> !isTransient(field)).toList();
+    List<Field> fields = storedFields(raw);
     fields.forEach(field -> requireNoAdapter(raw, field));
-    List<List<String>> names = fields.stream().map(Shapes::names).toList();
     List<ObjectShape.Member> members = new ArrayList<>();
-    ObjectShape shape =
-        new ObjectShape(raw, reflect(raw, () -> new Members(gson, type, names)), members);
+    ObjectShape shape = new ObjectShape(raw, members(type, fields), members, indexes(raw, fields));
     var unused = declare(type, shape);
     for (Field field : fields) {
       String location = raw.getSimpleName() + "." + field.getName();
       try {
         Map<Type, Type> bindings = Types.bindings(type, field.getDeclaringClass());
         Shape content = of(Types.resolve(field.getGenericType(), bindings));
-        String name = names(field).get(0);
+        String name = stored.of(raw, names(field).get(0));
         members.add(new ObjectShape.Member(name, Digest.of(name), location, content));
       } catch (IllegalArgumentException unsupported) {
         throw new IllegalArgumentException(location + ": " + unsupported.getMessage(), unsupported);
       }
     }
     return shape;
+  }
+
+  /// In a state, a data class is a class like any other.
+  private boolean isDataClass(Class<?> raw) {
+    return (dialect == Dialect.MESSAGE || dialect == Dialect.ROW) && DataClass.is(raw);
+  }
+
+  Members members(Type type, List<Field> fields) {
+    Class<?> raw = Types.raw(type);
+    List<List<String>> names = fields.stream().map(Shapes::names).toList();
+    DataClass dataClass = !raw.isRecord() && isDataClass(raw) ? new DataClass(raw, fields) : null;
+    return reflect(raw, () -> new Members(gson, type, names, dataClass));
+  }
+
+  /// The index of the field that each name in the JSON belongs to.
+  private Map<String, Integer> indexes(Class<?> raw, List<Field> fields) {
+    Map<String, Integer> indexes = new HashMap<>();
+    stored.removed(raw).forEach(name -> indexes.put(name, ObjectShape.REMOVED));
+    for (int i = 0; i < fields.size(); i++) {
+      for (String name : names(fields.get(i))) {
+        indexes.put(stored.of(raw, name), i);
+      }
+    }
+    return indexes;
+  }
+
+  static List<Field> storedFields(Class<?> type) {
+    return fields(type).filter(field -> !isTransient(field)).toList();
   }
 
   private static <T> T reflect(Class<?> type, Supplier<T> access) {

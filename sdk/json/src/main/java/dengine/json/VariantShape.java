@@ -1,6 +1,7 @@
 package dengine.json;
 
 import java.io.IOException;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -13,8 +14,12 @@ final class VariantShape implements Shape {
   private final Map<String, Variant> byName = new TreeMap<>();
   private final Map<Class<?>, Variant> byClass = new HashMap<>();
 
-  void add(Class<?> type, Shape shape) {
-    Variant variant = new Variant(type.getSimpleName(), type, shape);
+  Collection<Variant> variants() {
+    return byName.values();
+  }
+
+  void add(String name, Class<?> type, Shape shape) {
+    Variant variant = new Variant(name, type, shape);
     Variant other = byName.put(variant.name(), variant);
     if (other != null && other.type() != type) {
       throw new IllegalArgumentException(

@@ -7,6 +7,7 @@ import dengine.kv.request.Request;
 import dengine.kv.request.RequestContext;
 import dengine.kv.request.RequestService;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -67,6 +68,11 @@ public final class RequestPipeline {
     RequestContext context = RequestContext.ofRemote(caller, deadline);
     return new RequestPipeline(
         service, context, RequestAudit.ifEnabled(caller, origin), null, null);
+  }
+
+  /// The user whose requests these are.
+  public Caller caller() {
+    return Objects.requireNonNullElse(context.caller(), Caller.NOBODY);
   }
 
   /// How long a request may take.

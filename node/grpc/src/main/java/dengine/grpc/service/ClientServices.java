@@ -15,6 +15,7 @@ import dengine.proto.client.RaftClientServiceGrpc;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /// All gRPC services of a server except the peer protocol: the [MemberServices], and on top of one
@@ -28,11 +29,22 @@ public final class ClientServices implements AutoCloseable {
   private final MemberServices members;
   private final SessionService sessions;
   private final KeyWatches watches;
+  private final List<RemoteService> hosted;
   private final List<ServerServiceDefinition> forClients;
 
   /// Creates the services without registering them.
   public ClientServices(MemberServices members, RequestService requests, ServiceOptions options) {
+    this(members, requests, List.of(), options);
+  }
+
+  /// Also serves the callers of the application's services.
+  public ClientServices(
+      MemberServices members,
+      RequestService requests,
+      List<RemoteService> hosted,
+      ServiceOptions options) {
     this.members = members;
+    this.hosted = hosted;
     MemberServices.Port port = members.port;
     RequestPipelines pipelines = new RequestPipelines(requests, options, port.requests());
     UnaryResponder responder = new UnaryResponder(port.network(), port.memory());
@@ -44,8 +56,17 @@ public final class ClientServices implements AutoCloseable {
             port.disconnect(),
             () -> isRepairing(members));
     port.requests().includeWatches(watches::count);
-    this.sessions = new SessionService(pipelines, new SessionCommands(options), members);
     CallerAware users = members.member.users();
+    hosted.forEach(RemoteService::open);
+    ServiceCalls calls =
+        hosted.isEmpty()
+            ? null
+            : new ServiceCalls(
+                new ServiceRouter(hosted, users),
+                options,
+                port.identity().clusterId(),
+                members.member.clusterIdentity());
+    this.sessions = new SessionService(pipelines, new SessionCommands(options, calls), members);
     if (users != null) {
       users.whenRulesChange(() -> sessions.rulesChanged(users::rules));
     }
@@ -55,7 +76,9 @@ public final class ClientServices implements AutoCloseable {
                 intercept(
                     RaftClientServiceGrpc.bindService(original), new EarlyHeadersInterceptor()),
                 new WatchesService(pipelines, watches, members).bindService(),
-                sessions.bindService())
+                sessions.bindService(),
+                calls == null ? null : new ServiceRpcs(pipelines, calls, port).bindService())
+            .filter(Objects::nonNull)
             .map(one -> intercept(one, new RemoteAddressInterceptor()))
             .map(members.callers::guard)
             .toList();
@@ -67,8 +90,20 @@ public final class ClientServices implements AutoCloseable {
       RequestService requests,
       MemberServices.Member member,
       ServiceOptions options) {
+    return on(transport, requests, List.of(), member, options);
+  }
+
+  /// Like [#on(GrpcTransport, RequestService, MemberServices.Member, ServiceOptions)], with the
+  /// application's services.
+  public static ClientServices on(
+      GrpcTransport transport,
+      RequestService requests,
+      List<RemoteService> hosted,
+      MemberServices.Member member,
+      ServiceOptions options) {
     var services =
-        new ClientServices(MemberServices.on(transport, member, options), requests, options);
+        new ClientServices(
+            MemberServices.on(transport, member, options), requests, hosted, options);
     services.forClients.forEach(transport.server()::registerDirect);
     return services;
   }
@@ -87,6 +122,7 @@ public final class ClientServices implements AutoCloseable {
     members.close();
     sessions.close();
     watches.close();
+    hosted.forEach(RemoteService::close);
   }
 
   private static boolean isRepairing(MemberServices members) {

@@ -63,6 +63,12 @@ public interface RemoteService {
   /// The service's name.
   String name();
 
+  /// Whether the service has a command or a query with this name.
+  boolean has(String request);
+
+  /// Whether the service publishes events.
+  boolean hasEvents();
+
   /// A log index that this node has applied.
   long appliedIndex();
 

@@ -1,5 +1,6 @@
 package dengine.grpc.service;
 
+import dengine.api.DEngineException;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.ServiceFailedException;
 import dengine.grpc.call.ServiceOptions;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// Translates between the messages of `service.proto` and a [RemoteService], and audits and counts
 /// each request. Sessions and plain gRPC calls share it. Thread-safe.
 record ServiceCalls(
-    RemoteService service, ServiceOptions options, long clusterId, LongSupplier clusterIdentity) {
+    ServiceRouter router, ServiceOptions options, long clusterId, LongSupplier clusterIdentity) {
 
   /// The name of a request's record. The rest may be confidential, so it is never logged.
   private static final Pattern NAME = Pattern.compile("\\s*+\\{\\s*+\"([^\"]{1,100})");
@@ -34,7 +36,14 @@ record ServiceCalls(
     var tracked = pipeline.trackByName(Metering.WRITE, "submit", () -> name(request.getCommand()));
     byte[] command = request.getCommandBytes().toByteArray();
     var ticket = request.hasTicket() ? read(request.getTicket()) : null;
-    return report(service.submit(command, ticket, pipeline.deadline()), tracked);
+    return report(
+        call(
+            () ->
+                router
+                    .forRequest(
+                        pipeline.caller(), request.getService(), () -> name(request.getCommand()))
+                    .submit(command, ticket, pipeline.deadline())),
+        tracked);
   }
 
   private static RemoteService.Ticket read(Ticket ticket) {
@@ -46,7 +55,22 @@ record ServiceCalls(
     var tracked = pipeline.trackByName(Metering.REQUEST, "query", () -> name(request.getQuery()));
     var policy = options.readPolicy(request.hasPolicy(), request.getPolicy());
     byte[] query = request.getQueryBytes().toByteArray();
-    return report(service.query(query, policy, pipeline.deadline()), tracked);
+    return report(
+        call(
+            () ->
+                router
+                    .forRequest(
+                        pipeline.caller(), request.getService(), () -> name(request.getQuery()))
+                    .query(query, policy, pipeline.deadline())),
+        tracked);
+  }
+
+  private static <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> start) {
+    try {
+      return start.get();
+    } catch (DEngineException rejected) {
+      return CompletableFuture.failedFuture(rejected);
+    }
   }
 
   private static String name(String json) {
@@ -76,7 +100,12 @@ record ServiceCalls(
   CompletableFuture<Events> events(RequestPipeline pipeline, FetchEvents request) {
     var after = request.hasAfter() ? OptionalLong.of(request.getAfter()) : OptionalLong.empty();
     Duration wait = options.capped(Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMs())));
-    CompletableFuture<Events> result = service.events(after, wait, pipeline.deadline());
+    CompletableFuture<Events> result =
+        call(
+            () ->
+                router
+                    .forEvents(pipeline.caller(), request.getService())
+                    .events(after, wait, pipeline.deadline()));
     var unused =
         result.thenAccept(
             page -> {

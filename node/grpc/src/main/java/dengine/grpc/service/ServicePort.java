@@ -36,7 +36,10 @@ public final class ServicePort implements AutoCloseable {
     var pipelines = new RequestPipelines(new WithoutKeys(service), options, port.requests());
     var calls =
         new ServiceCalls(
-            service, options, port.identity().clusterId(), members.member.clusterIdentity());
+            new ServiceRouter(List.of(service), null),
+            options,
+            port.identity().clusterId(),
+            members.member.clusterIdentity());
     this.sessions = new SessionService(pipelines, new SessionCommands(options, calls), members);
     this.forClients =
         Stream.of(new ServiceRpcs(pipelines, calls, port).bindService(), sessions.bindService())

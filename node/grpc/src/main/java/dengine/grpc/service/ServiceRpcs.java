@@ -76,7 +76,8 @@ final class ServiceRpcs extends ServiceImplBase {
       fail(caller, new RateLimitedException(limit, Duration.ofSeconds(1)));
       return;
     }
-    PageStream stream = new PageStream(Calls.serverSide(caller), pipelines.forCall());
+    PageStream stream =
+        new PageStream(Calls.serverSide(caller), pipelines.forCall(), request.getService());
     if (request.hasAfter() && request.getAfter() >= 0) {
       stream.send(new Events(request.getAfter(), List.of()), null);
     } else {
@@ -90,13 +91,15 @@ final class ServiceRpcs extends ServiceImplBase {
   private final class PageStream {
     private final ServerCallStreamObserver<EventPage> call;
     private final RequestPipeline pipeline;
+    private final String service;
     private final @Nullable SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
     private long position;
     private long unreadBytes;
     private boolean fetching = true;
     private boolean over;
 
-    PageStream(ServerCallStreamObserver<EventPage> call, RequestPipeline pipeline) {
+    PageStream(ServerCallStreamObserver<EventPage> call, RequestPipeline pipeline, String service) {
+      this.service = service;
       this.call = call;
       this.pipeline = pipeline;
       call.setOnCancelHandler(this::end);
@@ -106,7 +109,7 @@ final class ServiceRpcs extends ServiceImplBase {
     void fetch(FetchEvents.Builder request) {
       var unused =
           calls
-              .events(pipeline, request.build())
+              .events(pipeline, request.setService(service).build())
               .whenComplete((page, failure) -> responder.onNetwork(() -> send(page, failure)));
     }
 

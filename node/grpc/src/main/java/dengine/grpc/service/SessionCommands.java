@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /// Starts the commands of a session, and writes their results as replies.
 ///
 /// @param options decide on the consistency of reads
-/// @param service null for the key-value store
+/// @param service null if the node runs no service
 record SessionCommands(ServiceOptions options, @Nullable ServiceCalls service) {
 
   SessionCommands(ServiceOptions options) {
@@ -102,7 +102,8 @@ record SessionCommands(ServiceOptions options, @Nullable ServiceCalls service) {
     ServiceCalls calls = service;
     if (calls == null) {
       throw new InvalidRequestException(
-          "the cluster runs the key-value store, not a service; call it with a GrpcClient");
+          "the cluster runs the key-value store, not a service; call it with a GrpcClient, or"
+              + " deploy the service on all nodes");
     }
     if (command.hasFetchEvents()) {
       return new Started<>(
@@ -116,9 +117,9 @@ record SessionCommands(ServiceOptions options, @Nullable ServiceCalls service) {
         (reply, response) -> reply.setService(ServiceCalls.write(response)));
   }
 
-  /// For the welcome; 0 for the key-value store.
+  /// For the welcome; 0 if the node runs no service.
   long appliedIndex() {
-    return service == null ? 0 : service.service().appliedIndex();
+    return service == null ? 0 : service.router().appliedIndex();
   }
 
   private static <T> Started<T> submit(

@@ -6,7 +6,8 @@ import java.util.Objects;
 /// sold out. The caller gets an exception of this class with the same message. It is an expected
 /// outcome, so no node logs it.
 ///
-/// Throw it before you change the state, because nothing is rolled back.
+/// A service with tables discards the changes that the command has made. With plain fields, throw
+/// it before you change the state, because nothing is rolled back.
 public final class CommandRejectedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

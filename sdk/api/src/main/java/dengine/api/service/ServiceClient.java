@@ -1,17 +1,14 @@
 package dengine.api.service;
 
-import dengine.api.ClusterUnavailableException;
-import dengine.api.OutcomeUnknownException;
 import dengine.api.ReadPolicy;
-import dengine.api.RejectedException;
-import dengine.api.ResultUnavailableException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Calls a replicated service. A `ServiceReplica` does that inside a member of the cluster, and a
-/// `ReplicaClient` over the network. Calls wait for a leader until their deadline. Thread-safe.
+/// Calls a replicated service. An `EmbeddedService` or a `ServiceReplica` does that inside a member
+/// of the cluster, and a `ReplicaClient` over the network. Calls wait for a leader until their
+/// deadline. Thread-safe.
 ///
 /// @param <E> the type of the service's events
 @SuppressWarnings("exports") // a module that uses this does not need JSpecify to compile
@@ -22,10 +19,11 @@ public interface ServiceClient<E> extends AutoCloseable {
   ///
   /// @throws CommandRejectedException if the service declined it
   /// @throws ServiceFailedException if the service has a bug
-  /// @throws RejectedException if it was not applied and never will be, for example because the
-  ///     service does not know it, or is overloaded
-  /// @throws ResultUnavailableException if it was applied, but its result is lost
-  /// @throws OutcomeUnknownException if it may have been applied, or may still be, at most once
+  /// @throws dengine.api.RejectedException if it was not applied and never will be, for example
+  ///     because the service does not know it, or is overloaded
+  /// @throws dengine.api.ResultUnavailableException if it was applied, but its result is lost
+  /// @throws dengine.api.OutcomeUnknownException if it may have been applied, or may still be, at
+  ///     most once
   <R extends @Nullable Object> R submit(Command<R> command);
 
   /// Like [#submit(Command)], with another deadline.
@@ -39,7 +37,8 @@ public interface ServiceClient<E> extends AutoCloseable {
   ///
   /// @throws CommandRejectedException if the service declined it
   /// @throws ServiceFailedException if the service has a bug
-  /// @throws ClusterUnavailableException if no node could serve it within the default deadline
+  /// @throws dengine.api.ClusterUnavailableException if no node could serve it within the default
+  ///     deadline
   default <R extends @Nullable Object> R query(Query<R> query) {
     return query(query, ReadPolicy.LINEARIZABLE);
   }
@@ -52,7 +51,8 @@ public interface ServiceClient<E> extends AutoCloseable {
 
   /// Delivers the events of all commands that are submitted after this call has returned.
   ///
-  /// @throws ClusterUnavailableException if the end of the feed could not be read in time
+  /// @throws dengine.api.ClusterUnavailableException if the end of the feed could not be read in
+  ///     time
   Subscription subscribe(Consumer<Event<E>> listener);
 
   /// Delivers the events after a position, in order and each once. The listener gets one event at a

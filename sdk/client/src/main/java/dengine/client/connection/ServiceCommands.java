@@ -11,21 +11,27 @@ import dengine.proto.v1.SubmitRequest;
 import java.time.Duration;
 
 /// Creates the session commands for an application's service.
-public final class ServiceCommands {
-
-  private ServiceCommands() {}
+///
+/// @param service its name; empty to let the node choose
+public record ServiceCommands(String service) {
 
   /// Applies a command. The dispatcher adds its ticket.
-  public static ClientCommand<ServiceResponse> submit(String json) {
+  public ClientCommand<ServiceResponse> submit(String json) {
     return new ClientCommand<>(
         ClientCommand.Kind.WRITE,
-        Command.newBuilder().setSubmit(SubmitRequest.newBuilder().setCommand(json)).build(),
+        Command.newBuilder()
+            .setSubmit(SubmitRequest.newBuilder().setCommand(json).setService(service))
+            .build(),
         ServiceCommands::response);
   }
 
   /// Runs a query.
-  public static ClientCommand<ServiceResponse> query(String json, ReadPolicy policy) {
-    var query = QueryRequest.newBuilder().setQuery(json).setPolicy(ClientCommand.wire(policy));
+  public ClientCommand<ServiceResponse> query(String json, ReadPolicy policy) {
+    var query =
+        QueryRequest.newBuilder()
+            .setQuery(json)
+            .setService(service)
+            .setPolicy(ClientCommand.wire(policy));
     return new ClientCommand<>(
         ClientCommand.kind(policy),
         Command.newBuilder().setServiceQuery(query).build(),
@@ -38,19 +44,19 @@ public final class ServiceCommands {
   }
 
   /// Gets an empty page at the end of the feed.
-  public static ClientCommand<EventPage> endOfFeed() {
+  public ClientCommand<EventPage> endOfFeed() {
     return fetch(FetchEvents.newBuilder());
   }
 
   /// Gets the events after a position, or an empty page if there are none within a time.
-  public static ClientCommand<EventPage> events(long after, Duration wait) {
+  public ClientCommand<EventPage> events(long after, Duration wait) {
     return fetch(FetchEvents.newBuilder().setAfter(after).setWaitMs((int) wait.toMillis()));
   }
 
-  private static ClientCommand<EventPage> fetch(FetchEvents.Builder request) {
+  private ClientCommand<EventPage> fetch(FetchEvents.Builder request) {
     return new ClientCommand<>(
         ClientCommand.Kind.ANY_READ,
-        Command.newBuilder().setFetchEvents(request).build(),
+        Command.newBuilder().setFetchEvents(request.setService(service)).build(),
         reply -> {
           ClientCommand.expect(reply, Reply.ResultCase.EVENTS);
           return reply.getEvents();

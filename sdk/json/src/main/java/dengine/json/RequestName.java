@@ -1,0 +1,27 @@
+package dengine.json;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+
+/// Finds the name of the record in a command, a timer or a query, without decoding the rest.
+public final class RequestName {
+
+  private static final int MAX_BYTES = 1024;
+  private static final int MAX_CHARS = 100;
+
+  private RequestName() {}
+
+  /// The start of the first field's name, without control characters; empty if there is none.
+  public static String of(byte[] json) {
+    String start = new String(json, 0, Math.min(json.length, MAX_BYTES), StandardCharsets.UTF_8);
+    try {
+      JsonInput in = JsonInput.of(Dialect.MESSAGE, start.getBytes(StandardCharsets.UTF_8));
+      String name = in.open('{', '}') ? in.string() : "";
+      return name.chars().anyMatch(Character::isISOControl)
+          ? ""
+          : name.substring(0, Math.min(name.length(), MAX_CHARS));
+    } catch (IOException malformed) {
+      return "";
+    }
+  }
+}
