@@ -1,9 +1,6 @@
 package dengine.embedded;
 
 import dengine.api.Admin;
-import dengine.api.ClusterUnavailableException;
-import dengine.api.EngineStoppedException;
-import dengine.api.RejectedException;
 import dengine.engine.Node;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
@@ -12,6 +9,7 @@ import dengine.engine.spi.Placement;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
+import dengine.grpc.service.RemoteService;
 import dengine.kv.KeyValueStore;
 import dengine.kv.access.CallerAware;
 import dengine.kv.access.GuardedStore;
@@ -19,14 +17,15 @@ import dengine.kv.request.RequestContext;
 import dengine.kv.request.RequestService;
 import dengine.kv.watch.WatchActivity;
 import dengine.kv.watch.Watches;
+import dengine.machine.Service;
 import dengine.machine.session.MachineName;
 import dengine.operations.Operations;
 import dengine.operations.console.StoreAccess;
-import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.storage.StorageOptions;
+import dengine.tables.TableService;
+import dengine.tables.TableServices;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -60,8 +59,11 @@ public final class EmbeddedEngine extends EmbeddedNode {
   private final AccessGate gate;
   private final StoreService service;
   private final EmbeddedClient client;
+  private final TableServices tables;
+  private final List<RemoteService> remoteCallers;
 
-  EmbeddedEngine(NodeHost host, GuardedStore store, AccessGate gate, Watches watches) {
+  EmbeddedEngine(
+      NodeHost host, GuardedStore store, AccessGate gate, Watches watches, TableContents services) {
     super(host);
     Node node = host.node();
     this.store = store;
@@ -89,6 +91,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
     var unused = node.watchReplicas(ignored -> watches.checkForRepair());
     ReleaseMarker.writeWhenNeeded(node, store);
     HistoryRetention.start(node, store.history());
+    this.tables = services.start(host, store, new NodeReads(node, errors));
+    this.remoteCallers = services.remoteCallers(host, tables);
   }
 
   private EmbeddedClient client(Runnable onClose) {
@@ -101,6 +105,15 @@ public final class EmbeddedEngine extends EmbeddedNode {
   Optional<StoreAccess> keys() {
     CallerAware users = client(host().shutdown()::close);
     return Optional.of(new StoreAccess(service, store(), users, config().deadline()));
+  }
+
+  @Override
+  List<RemoteService> remoteCallers() {
+    return remoteCallers;
+  }
+
+  TableServices tables() {
+    return tables;
   }
 
   @Override
@@ -121,7 +134,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   /// Starts a node.
   ///
   /// @throws StorageException if the directory cannot be used; the message says why and what to do
-  /// @throws UncheckedIOException if the engine cannot listen on the node's address
+  /// @throws java.io.UncheckedIOException if the engine cannot listen on the node's address
   public static EmbeddedEngine start(EngineConfig config) {
     return builder(config).start();
   }
@@ -138,7 +151,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
   /// Starts a node from a TOML file in the server's format, which environment variables override.
   /// `docs/configuration.md` describes the settings.
   ///
-  /// @throws ConfigException if the file or a variable is invalid; see also [Builder#start]
+  /// @throws dengine.server.config.ConfigException if the file or a variable is invalid; see also
+  ///     [Builder#start]
   public static EmbeddedEngine startWith(Path configFile) {
     return builder(ServerConfig.load(configFile)).start();
   }
@@ -174,6 +188,36 @@ public final class EmbeddedEngine extends EmbeddedNode {
     return client.in(new ClientScope.ClientOnly(this));
   }
 
+  /// Returns a client for a service that was added with [Builder#service].
+  ///
+  /// @throws IllegalArgumentException if this engine does not run it
+  @SuppressWarnings("unchecked") // both classes have been compared
+  public <S, E> EmbeddedService<S, E> service(Service<S, E> service) {
+    var wanted = service.parts();
+    for (TableService<?, ?> running : tables.all()) {
+      var own = running.types().parts;
+      if (own.name.equals(wanted.name)
+          && own.events == wanted.events
+          && wanted.tables != null
+          && running.definition().state().type().type() == wanted.tables.state()) {
+        return new EmbeddedService<>(this, (TableService<S, E>) running);
+      }
+    }
+    throw new IllegalArgumentException(
+        "this engine does not run the service \"%s\"; add it with EmbeddedEngine.Builder.service"
+            .formatted(service.name()));
+  }
+
+  /// What serves the remote callers of the services. Internal: public for the simulator, which has
+  /// no sockets.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"InvalidBlockTag", "exports"})
+  public List<RemoteService> remoteServices() {
+    return remoteCallers;
+  }
+
   @Override
   public Admin admin() {
     StoreService requests = service;
@@ -185,7 +229,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   /// from its data, or generates one on an empty disk. A node that joins for the first time asks a
   /// member. A configuration that already has the id is returned unchanged.
   ///
-  /// @throws ClusterUnavailableException if no member responds in time
+  /// @throws dengine.api.ClusterUnavailableException if no member responds in time
   /// @throws StorageException if the directory cannot be used
   public static EngineConfig located(EngineConfig config) {
     return new ClusterJoin(
@@ -228,8 +272,33 @@ public final class EmbeddedEngine extends EmbeddedNode {
     private @Nullable KeyValueStore store;
     private final List<Function<EmbeddedEngine, ? extends AutoCloseable>> ports = new ArrayList<>();
 
+    private final TableContents services;
+
     private Builder(NodeSetup setup) {
       this.setup = setup;
+      this.services = new TableContents(setup);
+    }
+
+    /// Runs a [transactional service][Service#transactional], whose tables are in this engine's
+    /// store. Add the same services on every node. With `cluster.serve_clients`, remote callers can
+    /// use them too.
+    ///
+    /// @throws IllegalArgumentException if the service has plain fields or an unsupported type, or
+    ///     one with its name was already added
+    public Builder service(Service<?, ?> service) {
+      services.add(service);
+      return this;
+    }
+
+    /// Shrinks the services' tables, and wraps their runners' view of the node. Internal: public
+    /// for the simulator.
+    ///
+    /// @hidden
+    @ApiStatus.Internal
+    @SuppressWarnings({"InvalidBlockTag", "exports"})
+    public Builder tuning(TableServices.Tuning tuning) {
+      services.tuning = tuning;
+      return this;
     }
 
     /// Changes the typed options after the settings have been applied, for example to use a custom
@@ -353,17 +422,18 @@ public final class EmbeddedEngine extends EmbeddedNode {
 
     /// Starts the node. If that fails, the supplied components are closed.
     ///
-    /// @throws ConfigException if the node cannot honor a setting, or lacks a dependency for it
-    /// @throws StorageException if the directory cannot be used, or holds the data of a [Replica];
-    ///     the message says why and what to do
+    /// @throws dengine.server.config.ConfigException if the node cannot honor a setting, or lacks a
+    ///     dependency for it
+    /// @throws StorageException if the directory cannot be used, holds the data of a [Replica], or
+    ///     has tables that a service cannot read; the message says why and what to do
     /// @throws IllegalArgumentException if a custom store's limits differ from the configuration
-    /// @throws UncheckedIOException if the engine cannot listen on the node's address
-    /// @throws ClusterUnavailableException if the node joins a cluster and no member added it in
-    ///     time
-    /// @throws RejectedException if the cluster rejects the node
-    /// @throws EngineStoppedException if the node stops itself before it has started
+    /// @throws java.io.UncheckedIOException if the engine cannot listen on the node's address
+    /// @throws dengine.api.ClusterUnavailableException if the node joins a cluster and no member
+    ///     added it in time
+    /// @throws dengine.api.RejectedException if the cluster rejects the node
+    /// @throws dengine.api.EngineStoppedException if the node stops itself before it has started
     public EmbeddedEngine start() {
-      EmbeddedEngine started = setup.start(new StoreContents(setup, store));
+      EmbeddedEngine started = setup.start(new StoreContents(setup, store, services));
       try {
         ports.forEach(port -> started.host().operations().closeBeforeNode(port.apply(started)));
         return started;

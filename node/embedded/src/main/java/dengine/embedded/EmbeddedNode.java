@@ -1,8 +1,6 @@
 package dengine.embedded;
 
 import dengine.api.Admin;
-import dengine.api.ClusterUnavailableException;
-import dengine.api.EngineStoppedException;
 import dengine.api.Leader;
 import dengine.api.Lifecycle;
 import dengine.engine.Condition;
@@ -13,6 +11,7 @@ import dengine.operations.ShutdownHook;
 import dengine.operations.console.StoreAccess;
 import dengine.operations.http.HttpEndpoints;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -43,9 +42,9 @@ public abstract class EmbeddedNode implements AutoCloseable {
     return Optional.empty();
   }
 
-  /// Like [#keys], for a service.
-  Optional<RemoteService> remoteCallers() {
-    return Optional.empty();
+  /// Like [#keys], for its services.
+  List<RemoteService> remoteCallers() {
+    return List.of();
   }
 
   /// The calls that have failed on this node so far.
@@ -62,7 +61,7 @@ public abstract class EmbeddedNode implements AutoCloseable {
   /// Waits until the cluster is ready: a leader is known, and if it is this node, it has applied
   /// everything its predecessors committed.
   ///
-  /// @throws ClusterUnavailableException if the timeout expires first
+  /// @throws dengine.api.ClusterUnavailableException if the timeout expires first
   public Leader waitReady(Duration timeout) {
     Condition ready = new NodeErrors(cluster).call(() -> node.waitReady(timeout));
     return new Leader(ready.leader(), cluster.address(ready.leader()), ready.term());
@@ -128,7 +127,7 @@ public abstract class EmbeddedNode implements AutoCloseable {
   /// this at the end of `main`. The node is closed when the call ends. After a signal, the JVM
   /// exits as soon as the node is closed, so put other cleanup in a shutdown hook of its own.
   ///
-  /// @throws EngineStoppedException if an error stopped the node
+  /// @throws dengine.api.EngineStoppedException if an error stopped the node
   public void runUntilShutdown() {
     ShutdownHook.run(node, this::close);
   }

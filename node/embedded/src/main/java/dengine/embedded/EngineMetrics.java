@@ -55,12 +55,13 @@ public final class EngineMetrics implements MeterBinder {
     Meters<EmbeddedNode> meters = Meters.replacing(registry, node);
     NodeMeters.bind(meters, status);
     OperationsMeters.bind(meters);
-    if (node instanceof EmbeddedEngine) {
+    if (node instanceof EmbeddedEngine engine) {
       StoreMeters.bind(meters.of(EmbeddedEngine.class::cast));
+      ServiceMeters.bindTables(meters.of(EmbeddedEngine.class::cast), engine.tables().all());
     } else if (node instanceof ServiceReplica) {
       Meters<RunningService<?, ?>> service = meters.of(n -> ((ServiceReplica<?, ?>) n).service());
       bindCommands(service.of(RunningService::replica));
-      ServiceMeters.bind(service);
+      ServiceMeters.bind(service.of(running -> running));
     } else {
       bindCommands(meters.of(n -> (Replica<?, ?, ?>) n));
     }

@@ -11,8 +11,9 @@ import dengine.engine.Node;
 import dengine.engine.spi.Execution;
 import dengine.grpc.service.RemoteService;
 import dengine.machine.service.Outcome;
-import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.session.CallerTable;
+import dengine.raft.Ticket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Serves the remote callers of a [RunningService]. Thread-safe.
+/// Serves the remote callers of a service. Thread-safe.
 ///
 /// A local call waits for a leader until its deadline. A remote caller is better served by another
 /// node, because this one may be partitioned. So a node without a leader rejects new calls, and
@@ -39,7 +40,7 @@ final class RemoteCallers implements RemoteService {
 
   private record Retryable(CompletableFuture<Response> result, boolean isRead) {}
 
-  private final RunningService<?, ?> service;
+  private final ServiceEndpoint<?, ?> service;
   private final Node node;
   private final ClusterView cluster;
   private final Execution execution;
@@ -50,7 +51,7 @@ final class RemoteCallers implements RemoteService {
 
   private final AtomicLong lastId = new AtomicLong();
 
-  RemoteCallers(RunningService<?, ?> service, NodeHost host, Execution execution) {
+  RemoteCallers(ServiceEndpoint<?, ?> service, NodeHost host, Execution execution) {
     this.service = service;
     this.node = host.node();
     this.cluster = host.cluster();
@@ -96,6 +97,16 @@ final class RemoteCallers implements RemoteService {
   }
 
   @Override
+  public boolean has(String request) {
+    return service.types().has(request);
+  }
+
+  @Override
+  public boolean hasEvents() {
+    return service.types().hasEvents();
+  }
+
+  @Override
   public long appliedIndex() {
     return node.appliedIndex();
   }
@@ -124,7 +135,10 @@ final class RemoteCallers implements RemoteService {
           if (checked != null) {
             giveUpWithoutLeader(new Retryable(result, false));
           }
-          pass(service.submit(command, checked, deadline), result, end -> respond(command, end));
+          pass(
+              service.submitRemote(command, json, checked, deadline),
+              result,
+              end -> respond(command, end));
         });
     return result;
   }
@@ -235,10 +249,7 @@ final class RemoteCallers implements RemoteService {
       return CompletableFuture.failedFuture(rejected);
     }
     CompletableFuture<Events> result = new CompletableFuture<>();
-    pass(
-        service.replica().readAsync(ServiceMachine::lastEvent, ReadPolicy.LINEARIZABLE, deadline),
-        result,
-        last -> new Events(last, List.of()));
+    pass(service.lastEvent(deadline), result, last -> new Events(last, List.of()));
     return result;
   }
 

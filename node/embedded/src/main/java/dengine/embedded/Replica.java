@@ -1,14 +1,10 @@
 package dengine.embedded;
 
 import dengine.api.Admin;
-import dengine.api.ClosedException;
-import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
-import dengine.api.EngineStoppedException;
 import dengine.api.InvalidRequestException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.ReadPolicy;
-import dengine.api.RejectedException;
 import dengine.api.ResultUnavailableException;
 import dengine.engine.Completion;
 import dengine.engine.NodeException;
@@ -18,9 +14,7 @@ import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.Placement;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
-import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
-import dengine.machine.CommandFailedException;
 import dengine.machine.SimpleStateMachine;
 import dengine.machine.session.Envelope;
 import dengine.machine.session.Submitter;
@@ -29,7 +23,6 @@ import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import dengine.storage.StorageOptions;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
@@ -167,15 +160,15 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   /// Applies a command exactly once on every node, and returns its result on this one. The command
   /// is retried through leader changes until the deadline.
   ///
-  /// @throws CommandFailedException if the state machine threw an exception
-  /// @throws RejectedException if the command was not applied and never will be: it is too large or
-  ///     cannot be encoded, the node is overloaded, the cluster's version is too old for it, or no
-  ///     leader accepted it in time
+  /// @throws dengine.machine.CommandFailedException if the state machine threw an exception
+  /// @throws dengine.api.RejectedException if the command was not applied and never will be: it is
+  ///     too large or cannot be encoded, the node is overloaded, the cluster's version is too old
+  ///     for it, or no leader accepted it in time
   /// @throws ResultUnavailableException if the command was applied, but its result is lost
   /// @throws OutcomeUnknownException if the command may have been applied, or may still be, at most
   ///     once. Submitting it again makes a new command
-  /// @throws ClosedException if the replica is closed
-  /// @throws EngineStoppedException if an error has stopped the node
+  /// @throws dengine.api.ClosedException if the replica is closed
+  /// @throws dengine.api.EngineStoppedException if an error has stopped the node
   public R submit(C command) {
     return submit(command, config().deadline());
   }
@@ -268,9 +261,10 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   /// may run more than once. It must not change the state, nor return a mutable part of it: return
   /// a copy instead. Its exceptions reach the caller unchanged.
   ///
-  /// @throws ClusterUnavailableException if the policy cannot be met within the deadline
-  /// @throws ClosedException if the replica is closed
-  /// @throws EngineStoppedException if an error has stopped the node
+  /// @throws dengine.api.ClusterUnavailableException if the policy cannot be met within the
+  ///     deadline
+  /// @throws dengine.api.ClosedException if the replica is closed
+  /// @throws dengine.api.EngineStoppedException if an error has stopped the node
   public <T extends @Nullable Object> T read(Function<? super M, T> query) {
     return read(query, config().defaultReadPolicy());
   }
@@ -318,12 +312,12 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     };
   }
 
-  private static Duration checked(Duration deadline) {
+  static Duration checked(Duration deadline) {
     EngineConfig.checkDeadline(deadline);
     return deadline.compareTo(MAX_DEADLINE) < 0 ? deadline : MAX_DEADLINE;
   }
 
-  private void requireMayBlock() {
+  void requireMayBlock() {
     node().checkMayBlock();
     if (access.isHeldByCurrentThread()) {
       throw new IllegalStateException(
@@ -449,11 +443,12 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     /// @throws ConfigException if a setting applies only to the key-value store
     /// @throws IllegalArgumentException if a value of an [EngineConfig] applies only to the
     ///     key-value store
-    /// @throws StorageException if the directory cannot be used, or holds the data of another kind
-    ///     of state machine
-    /// @throws UncheckedIOException if the node cannot listen on its address
-    /// @throws RejectedException if the node joins a cluster that rejects it or does not respond
-    /// @throws EngineStoppedException if the node stops itself before it has started
+    /// @throws dengine.engine.spi.StorageException if the directory cannot be used, or holds the
+    ///     data of another kind of state machine
+    /// @throws java.io.UncheckedIOException if the node cannot listen on its address
+    /// @throws dengine.api.RejectedException if the node joins a cluster that rejects it or does
+    ///     not respond
+    /// @throws dengine.api.EngineStoppedException if the node stops itself before it has started
     public Replica<M, C, R> start() {
       return setup.start(new ReplicaContents<M, C, R>(setup, access));
     }

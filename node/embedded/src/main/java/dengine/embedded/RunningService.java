@@ -2,7 +2,9 @@ package dengine.embedded;
 
 import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
+import dengine.engine.spi.Clock;
 import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMachine;
 import dengine.machine.service.ServiceMonitor;
@@ -11,41 +13,72 @@ import dengine.machine.service.ServiceWorker;
 import dengine.machine.session.CallerTable;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A service on a running node, as its local and remote callers use it. It does not refer to the
-/// application's [ServiceReplica]. Thread-safe.
+/// A service with plain fields on a running node. It does not refer to the application's
+/// [ServiceReplica]. Thread-safe.
 record RunningService<S, E>(
     Replica<ServiceMachine<S, E>, ServiceEntry, Outcome> replica,
     ServiceTypes<S, E> types,
     ServiceMonitor activity,
-    ServiceWorker worker) {
+    ServiceWorker worker)
+    implements ServiceEndpoint<S, E> {
 
-  /// Checks a command, and makes its log entry.
-  ///
-  /// @param ticket null for a caller in this process
   /// @throws RejectedException if the service does not know the command, or is full
-  ServiceEntry entry(Object command, CallerTable.@Nullable Ticket ticket) {
+  private void check(Object command) {
     types.requireCommand(Objects.requireNonNull(command, "command"));
     activity.requireSpace(command);
-    return new ServiceEntry.Call(replica.node().clock().wallMillis(), ticket, command);
+  }
+
+  /// Submits a local caller's command, and waits for its outcome.
+  Outcome submitAndWait(Object command, Duration deadline) {
+    check(command);
+    OptionalLong time = worker.timeOfDay();
+    if (time.isPresent()) {
+      return replica.submit(new ServiceEntry.Call(time.getAsLong(), null, command), deadline);
+    }
+    replica.requireMayBlock();
+    return LocalCalls.await(submitWhenTimeIsKnown(command, null, deadline), true);
   }
 
   /// Submits a command without blocking or throwing.
+  ///
+  /// @param ticket null for a caller in this process
   CompletableFuture<Outcome> submit(
       Object command, CallerTable.@Nullable Ticket ticket, Duration deadline) {
     try {
-      return replica.submitAsync(entry(command, ticket), deadline);
+      check(command);
+      OptionalLong time = worker.timeOfDay();
+      return time.isPresent()
+          ? replica.submitAsync(new ServiceEntry.Call(time.getAsLong(), ticket, command), deadline)
+          : submitWhenTimeIsKnown(command, ticket, deadline);
     } catch (RejectedException rejected) {
       return CompletableFuture.failedFuture(rejected);
     }
   }
 
-  /// Runs a query without blocking or throwing.
-  ///
-  /// @param remote whether to encode the result
-  CompletableFuture<Outcome> query(
+  private CompletableFuture<Outcome> submitWhenTimeIsKnown(
+      Object command, CallerTable.@Nullable Ticket ticket, Duration deadline) {
+    Clock clock = replica.node().clock();
+    long due = clock.nanoTime() + Replica.checked(deadline).toNanos();
+    return Futures.then(
+        worker.awaitTimeOfDay(due),
+        time ->
+            replica.submitAsync(
+                new ServiceEntry.Call(time, ticket, command),
+                Duration.ofNanos(Math.max(1, due - clock.nanoTime()))));
+  }
+
+  @Override
+  public CompletableFuture<Outcome> submitRemote(
+      Object command, byte[] json, CallerTable.@Nullable Ticket ticket, Duration deadline) {
+    return submit(command, ticket, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Outcome> query(
       Object query, boolean remote, ReadPolicy policy, Duration deadline) {
     try {
       types.requireQuery(Objects.requireNonNull(query, "query"));
@@ -53,5 +86,10 @@ record RunningService<S, E>(
     } catch (RejectedException rejected) {
       return CompletableFuture.failedFuture(rejected);
     }
+  }
+
+  @Override
+  public CompletableFuture<Long> lastEvent(Duration deadline) {
+    return replica.readAsync(ServiceMachine::lastEvent, ReadPolicy.LINEARIZABLE, deadline);
   }
 }

@@ -2,6 +2,7 @@ package dengine.embedded;
 
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
+import dengine.machine.service.EventCursor;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMachine;
@@ -42,10 +43,15 @@ final class ServiceContents<S, E> implements NodeSetup.Contents<ServiceReplica<S
   public ServiceReplica<S, E> attach(NodeHost host) {
     var inner = replica.attach(host);
     var worker =
-        new ServiceWorker(host.node(), setup.execution, machine, activity, inner::submitAsync);
+        new ServiceWorker(
+            host.node(), setup.execution, feed(machine), activity, inner::submitAsync);
     worker.start();
     var service = new RunningService<>(inner, types, activity, worker);
     return new ServiceReplica<>(host, service, new RemoteCallers(service, host, setup.execution));
+  }
+
+  private static EventCursor.Feed feed(TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine) {
+    return (position, count) -> machine.read(service -> service.eventsAfter(position, count));
   }
 
   @Override

@@ -1,14 +1,37 @@
 package dengine.embedded;
 
+import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceSummary;
+import dengine.tables.TableService;
+import java.util.List;
 
 /// The meters of a service's timers, events and remote callers.
 final class ServiceMeters {
   private ServiceMeters() {}
 
-  static void bind(Meters<RunningService<?, ?>> service) {
-    Meters<ServiceMonitor> activity = service.of(RunningService::activity);
+  /// The meters of a transactional service have its name as a tag.
+  static void bindTables(Meters<EmbeddedEngine> engine, List<TableService<?, ?>> services) {
+    for (int i = 0; i < services.size(); i++) {
+      int index = i;
+      Meters<TableService<?, ?>> service =
+          engine
+              .tagged("service", services.get(i).types().name())
+              .of(running -> running.tables().all().get(index));
+      bind(service.of(running -> running));
+      service.gauge(
+          "dengine.service.timers.failed",
+          "pending timers that have failed, and are being retried",
+          running -> running.activity().summary().failedTimers());
+      service.gauge(
+          "dengine.service.handlers.stuck",
+          "threads on this node that have overrun a handler's time limit, and are still running",
+          TableService::stuckThreads);
+    }
+  }
+
+  static void bind(Meters<ServiceEndpoint<?, ?>> service) {
+    Meters<ServiceMonitor> activity = service.of(ServiceEndpoint::activity);
     Meters<ServiceSummary> state = activity.of(ServiceMonitor::summary);
     state.gauge("dengine.service.timers", "pending timers", ServiceSummary::timers);
     state.gauge(

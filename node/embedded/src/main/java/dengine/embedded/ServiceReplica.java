@@ -3,11 +3,9 @@ package dengine.embedded;
 import dengine.api.Admin;
 import dengine.api.ReadPolicy;
 import dengine.api.service.Command;
-import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Event;
 import dengine.api.service.Query;
 import dengine.api.service.ServiceClient;
-import dengine.api.service.ServiceFailedException;
 import dengine.api.service.Subscription;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
@@ -15,7 +13,6 @@ import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
 import dengine.grpc.service.RemoteService;
-import dengine.machine.Codec;
 import dengine.machine.Service;
 import dengine.machine.service.EventCursor;
 import dengine.machine.service.Outcome;
@@ -25,8 +22,8 @@ import dengine.machine.service.ServiceTypes;
 import dengine.server.config.ServerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -35,7 +32,7 @@ import java.util.random.RandomGenerator;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
-/// A node of a cluster that runs a [Service]:
+/// A node of a cluster that runs a [Service] with plain fields:
 ///
 /// ```java
 /// var node = ServiceReplica.startWith(Path.of("dengine.toml"), Seats.SERVICE);
@@ -111,7 +108,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
   @Override
   public <R extends @Nullable Object> R submit(Command<R> command, Duration deadline) {
-    return valueOf(replica.submit(service.entry(command, null), deadline));
+    return LocalCalls.valueOf(service.submitAndWait(command, deadline));
   }
 
   @Override
@@ -128,7 +125,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   @Override
   public <R extends @Nullable Object> R query(Query<R> query, ReadPolicy policy) {
     service.types().requireQuery(query);
-    return valueOf(replica.read(machine -> machine.query(query, false), policy));
+    return LocalCalls.valueOf(replica.read(machine -> machine.query(query, false), policy));
   }
 
   @Override
@@ -143,33 +140,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
   private static <R extends @Nullable Object> CompletableFuture<R> unwrap(
       CompletableFuture<Outcome> outcome) {
-    CompletableFuture<R> result = new CompletableFuture<>();
-    var unused =
-        outcome.whenComplete(
-            (ended, failure) -> {
-              if (failure != null) {
-                result.completeExceptionally(failure);
-                return;
-              }
-              try {
-                result.complete(valueOf(ended));
-              } catch (CommandRejectedException | ServiceFailedException thrown) {
-                result.completeExceptionally(thrown);
-              }
-            });
-    return result;
-  }
-
-  // It is what the service's function returned, and Service has checked the type of that.
-  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"})
-  private static <R extends @Nullable Object> R valueOf(Outcome outcome) {
-    return switch (outcome) {
-      case Outcome.Value value -> (R) value.value();
-      case Outcome.Rejected(String message) -> throw new CommandRejectedException(message);
-      case Outcome.Failed failed ->
-          throw new ServiceFailedException(failed.message(), failed.cause());
-      default -> throw new IllegalStateException("only for remote callers: " + outcome);
-    };
+    return LocalCalls.map(outcome, LocalCalls::<R>valueOf);
   }
 
   @Override
@@ -207,8 +178,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   }
 
   private EventCursor.Receiver receiver(SideEffect<E> action) {
-    Codec.Decoder<E> decoder = service.types().eventDecoder();
-    return (number, json) -> action.run(new Event<>(number, decoder.decode(json)));
+    return LocalCalls.receiver(service.types(), action);
   }
 
   /// {@inheritDoc} A service has no users, so [Admin#auth] throws an `InvalidRequestException`.
@@ -223,8 +193,8 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   }
 
   @Override
-  Optional<RemoteService> remoteCallers() {
-    return Optional.of(remote);
+  List<RemoteService> remoteCallers() {
+    return List.of(remote);
   }
 
   /// What serves remote callers. Internal: public for the simulator, which has no sockets.
@@ -248,6 +218,11 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
     private Builder(NodeSetup setup, Service<S, E> service) {
       this.setup = setup;
+      if (service.isTransactional()) {
+        throw new IllegalArgumentException(
+            "the service \"%s\" is transactional; run it with EmbeddedEngine.Builder.service"
+                .formatted(service.name()));
+      }
       this.types = new ServiceTypes<>(service);
     }
 

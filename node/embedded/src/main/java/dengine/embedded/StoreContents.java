@@ -28,6 +28,7 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
   private final NodeSetup setup;
   private final EngineConfig config;
   private final MemoryBudget memory;
+  private final TableContents services;
   private StoreProvider provider = (unused, limits, ignored, unusedMemory) -> new KvStore(limits);
   private @Nullable KeyValueStore machine;
   private @Nullable Opened opened;
@@ -35,7 +36,8 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
   private record Opened(GuardedStore store, AccessGate gate, Watches watches) {}
 
   /// @param machine the application's store; null for the one that the configuration selects
-  StoreContents(NodeSetup setup, @Nullable KeyValueStore machine) {
+  StoreContents(NodeSetup setup, @Nullable KeyValueStore machine, TableContents services) {
+    this.services = services;
     this.setup = setup;
     this.config = setup.config;
     this.memory = setup.memory;
@@ -45,6 +47,7 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
   @Override
   public String prepare() {
     setup.checkSettings(true);
+    services.prepare();
     if (machine != null) {
       applyLimits(machine);
     } else if (setup.settings.stateMachine() == StateMachineKind.ROCKSDB) {
@@ -93,6 +96,7 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
               setup.settings.rocksDbLinkSnapshots());
       applyLimits(machine);
     }
+    services.requireSupport(machine);
     if (machine instanceof KvStore) {
       MemoryWarnings.ofStore(config.limits(), config.history(), memory).forEach(setup::warn);
     }
@@ -108,7 +112,7 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
   @Override
   public EmbeddedEngine attach(NodeHost host) {
     Opened parts = Objects.requireNonNull(opened);
-    return new EmbeddedEngine(host, parts.store(), parts.gate(), parts.watches());
+    return new EmbeddedEngine(host, parts.store(), parts.gate(), parts.watches(), services);
   }
 
   @Override

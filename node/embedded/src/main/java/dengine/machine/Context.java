@@ -3,23 +3,26 @@ package dengine.machine;
 import java.time.Duration;
 import java.time.Instant;
 
-/// What a command or a timer of a [Service] may use besides the state. Everything here is the same
-/// on every node. It is valid only during the call that receives it.
+/// What a command or a timer of a [Service] may use besides the state. With plain fields,
+/// everything here is the same on every node. It is valid only during the call that receives it.
 ///
 /// Timers and events take effect when that call returns. They are discarded if it throws.
 ///
 /// @param <E> the type of the service's events
 public interface Context<E> {
 
-  /// The index of the log entry that is being applied. Timers may share it with each other and with
-  /// a command.
+  /// In a transactional service, a number that is higher than that of every earlier command and
+  /// timer, so it can be an id or a fencing token. It has gaps. With plain fields, the index of the
+  /// log entry that is being applied, which timers may share with each other and with a command.
   long index();
 
-  /// The time of day, which never decreases. It comes from the clocks of the nodes that submit
-  /// commands, so a clock that is ahead moves it forward.
+  /// The time of day that the clocks of a majority of the nodes have reached, so one wrong clock
+  /// does not affect it. It never decreases, except in a transactional service whose clocks are set
+  /// back by more than a minute.
   Instant now();
 
-  /// The version of the service that the cluster runs; see [Service#version].
+  /// The version of the service that the cluster runs; see [Service#version]. Always 1 in a
+  /// transactional service.
   int version();
 
   /// Publishes an event of at most 1 MiB to subscribers and consumers.

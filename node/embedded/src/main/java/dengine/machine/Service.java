@@ -1,14 +1,16 @@
 package dengine.machine;
 
 import dengine.api.service.Command;
-import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
 import dengine.machine.definition.ServiceParts;
+import dengine.machine.definition.TableParts;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -16,21 +18,26 @@ import java.util.function.UnaryOperator;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
-/// Defines a replicated service: its state, and the functions that commands, timers and queries run
-/// on it. A `ServiceReplica` runs it, and callers in other processes use a `ReplicaClient`.
+/// Defines a replicated service: its state, and the handlers that commands, timers and queries run
+/// on it. Callers in other processes use a `ReplicaClient`. Commands, results, timers and events
+/// are stored as JSON; [Codec#json] lists the supported types. There are two kinds of service.
+///
+/// A [#transactional] service keeps its state in tables. Its handlers run only on the leader, and
+/// an `EmbeddedEngine` runs it next to keys, locks and other services. Prefer this kind.
 ///
 /// ```java
-/// Service<Seats, SeatEvent> service =
-///     Service.of("seats", Seats::new, SeatEvent.class)
-///         .command(Hold.class, Seats::hold)
-///         .timer(Expire.class, Seats::expire)
-///         .query(FreeSeats.class, Seats::free);
+/// record Bank(Table<String, Account> accounts) { ... }
+///
+/// Service<Bank, Receipt> service =
+///     Service.transactional("bank", Bank.class, Receipt.class)
+///         .command(Transfer.class, Bank::transfer)
+///         .query(Balance.class, Bank::balance);
 /// ```
 ///
-/// The state is an ordinary object that needs no locks. Its fields are saved as JSON, and so are
-/// commands, results, timers and events; [Codec#json] lists the supported types. The functions must
-/// be deterministic, and must not return a mutable part of the state. Where order matters, use
-/// lists and linked or sorted collections: the order of a `HashMap` may change with a restart.
+/// A service [with plain fields][#of] keeps its state in an ordinary object, and a `ServiceReplica`
+/// runs it. Every node runs its handlers, so they must be deterministic, and must not return a
+/// mutable part of the state. Where order matters, use lists and linked or sorted collections: the
+/// order of a `HashMap` may change with a restart.
 ///
 /// A service is immutable: each method returns a new one.
 ///
@@ -41,18 +48,20 @@ public final class Service<S, E> {
   /// Applies a command to the state, and returns its result.
   @FunctionalInterface
   public interface Operation<S, C, R extends @Nullable Object, E> {
-    /// Runs on every node.
+    /// Runs on the leader if the service is transactional, and otherwise on every node.
     ///
-    /// @throws CommandRejectedException to decline the command; any other exception is a bug
+    /// @throws dengine.api.service.CommandRejectedException to decline the command; any other
+    ///     exception is a bug
     R apply(S state, C command, Context<E> context);
   }
 
   /// Applies a timer, or a command without a result, to the state.
   @FunctionalInterface
   public interface Action<S, C, E> {
-    /// Runs on every node.
+    /// Runs on the leader if the service is transactional, and otherwise on every node.
     ///
-    /// @throws CommandRejectedException to decline a command; any other exception is a bug
+    /// @throws dengine.api.service.CommandRejectedException to decline a command; any other
+    ///     exception is a bug
     void apply(S state, C command, Context<E> context);
   }
 
@@ -62,7 +71,30 @@ public final class Service<S, E> {
     this.parts = parts;
   }
 
-  /// Starts the definition of a service.
+  /// Starts the definition of a service whose state is in tables. A command's changes, timers,
+  /// events and result take effect together and exactly once, or not at all.
+  ///
+  /// Handlers run one at a time, and need not be deterministic. They must have no side effects,
+  /// because a handler may run again after a failover, and only one of its runs takes effect.
+  ///
+  /// @param name identifies the service and its data, so it must not change
+  /// @param state a record whose components are all of the type [Table] or [Cell]
+  /// @param events a record, or a sealed interface of records
+  public static <S, E> Service<S, E> transactional(String name, Class<S> state, Class<E> events) {
+    Supplier<S> none =
+        () -> {
+          throw new IllegalStateException("the state of \"" + name + "\" is in tables");
+        };
+    TableParts<S> tables = new TableParts<>(Objects.requireNonNull(state, "state"));
+    return of(name, none, events).with(next -> next.tables = tables);
+  }
+
+  /// Starts the definition of a transactional service that publishes no events.
+  public static <S> Service<S, Void> transactional(String name, Class<S> state) {
+    return transactional(name, state, Void.class);
+  }
+
+  /// Starts the definition of a service with plain fields.
   ///
   /// @param name identifies the service. A node rejects data and peers with another name
   /// @param factory creates a new, empty state each time it is called
@@ -70,9 +102,19 @@ public final class Service<S, E> {
     return new Service<>(new ServiceParts<>(name, factory, events));
   }
 
-  /// Starts the definition of a service that publishes no events.
+  /// Starts the definition of a service with plain fields that publishes no events.
   public static <S> Service<S, Void> of(String name, Supplier<S> factory) {
     return of(name, factory, Void.class);
+  }
+
+  /// The name of the service.
+  public String name() {
+    return parts.name;
+  }
+
+  /// Whether the state is in tables.
+  public boolean isTransactional() {
+    return parts.tables != null;
   }
 
   /// Adds a command.
@@ -101,7 +143,8 @@ public final class Service<S, E> {
   }
 
   /// Adds a kind of timer for [Context#schedule]. Callers cannot submit it. If the action throws,
-  /// that is logged as a bug, and the timer does not fire again.
+  /// that is logged as a bug. A transactional service then retries the timer with a backoff, and
+  /// one with plain fields drops it.
   public <T extends Record> Service<S, E> timer(Class<T> type, Action<S, T, E> action) {
     return with(
         next ->
@@ -111,12 +154,77 @@ public final class Service<S, E> {
                 (state, timer, context) -> action.apply(state, type.cast(timer), context)));
   }
 
-  /// Adds a query. Commands wait while it runs, so keep it short. It may run more than once, and at
-  /// the same time as other queries, so it must not change the state.
+  /// Adds a query, which runs on any node and sees the state between two commands. With plain
+  /// fields, commands wait while it runs, so keep it short. It may run more than once, and at the
+  /// same time as other queries, so it must not change the state.
   public <Q extends Record & Query<R>, R extends @Nullable Object> Service<S, E> query(
       Class<Q> type, BiFunction<S, Q, R> function) {
     return with(
         next -> add(next.queries, type, (state, query) -> function.apply(state, type.cast(query))));
+  }
+
+  /// Declares that a table, a component, an enum constant or a variant of a sealed interface has a
+  /// new name. It is still stored under the old one, so the release can be rolled back. Keep the
+  /// declaration in all later releases. Only for a transactional service.
+  ///
+  /// @param type the record, enum or sealed interface; for a table, the state
+  /// @param storedName the name that it had when it was first stored
+  public Service<S, E> renamed(Class<?> type, String storedName, String newName) {
+    TableParts<S> tables = tables("renamed");
+    return with(
+        next -> next.tables = tables.with(tables.names().renamed(type, storedName, newName)));
+  }
+
+  /// Declares that a table, a component, an enum constant or a variant of a sealed interface is no
+  /// longer needed. Keep the declaration in all later releases. Only for a transactional service.
+  ///
+  /// A component is dropped from each row that is written. A table's rows are kept, so delete them
+  /// in an earlier release. A row that still has a removed constant or variant cannot be read.
+  ///
+  /// @param type the record, enum or sealed interface; for a table, the state
+  /// @param storedName the name that it had when it was first stored
+  public Service<S, E> removed(Class<?> type, String storedName) {
+    TableParts<S> tables = tables("removed");
+    return with(next -> next.tables = tables.with(tables.names().removed(type, storedName)));
+  }
+
+  /// Declares that the rows of a table or cell have a new type. Old rows are converted whenever
+  /// they are read. Once this release has been the leader, earlier ones no longer start. Keep the
+  /// declaration in all later releases, and declare further conversions after it. Only for a
+  /// transactional service.
+  ///
+  /// @param table the name of the state's component
+  /// @param oldRow a copy of the earlier type, under any name
+  /// @param conversion returns the table's current type, or the `oldRow` of its next conversion
+  public <O> Service<S, E> converted(String table, Class<O> oldRow, Function<O, ?> conversion) {
+    TableParts<S> tables = tables("converted");
+    var added = new TableParts.Conversion(table, oldRow, old -> conversion.apply(oldRow.cast(old)));
+    return with(next -> next.tables = tables.with(added));
+  }
+
+  /// Sets how long the handler of a command or a timer may run, 2 seconds by default. It then
+  /// fails, and the next one starts. Only for a transactional service.
+  public Service<S, E> timeLimit(Duration limit) {
+    if (!limit.isPositive() || limit.compareTo(Duration.ofHours(1)) > 0) {
+      throw new IllegalArgumentException(
+          "timeLimit = " + limit + ", permitted: more than 0, up to an hour");
+    }
+    TableParts<S> tables = tables("timeLimit");
+    return with(next -> next.tables = tables.with(limit));
+  }
+
+  private TableParts<S> tables(String option) {
+    if (parts.tables == null) {
+      throw new IllegalStateException(option + " applies only to a transactional service");
+    }
+    return parts.tables;
+  }
+
+  private void requirePlainFields(String option) {
+    if (isTransactional()) {
+      throw new IllegalStateException(
+          option + " applies only to a service with plain fields; tables do not need it");
+    }
   }
 
   /// Declares a version of the service for a rolling upgrade; the first one is 1. The cluster moves
@@ -126,6 +234,7 @@ public final class Service<S, E> {
   /// @param introduced the commands, timers and events that are new in this version. They cannot be
   ///     used earlier
   public Service<S, E> version(int version, Class<?>... introduced) {
+    requirePlainFields("version");
     if (version <= parts.version) {
       throw new IllegalArgumentException(
           "version = %d, permitted: more than %d; declare versions in ascending order"
@@ -144,6 +253,7 @@ public final class Service<S, E> {
   ///
   /// @param usesNewPart may look at nothing but the value
   public <T extends Record> Service<S, E> extended(Class<T> type, Predicate<T> usesNewPart) {
+    requirePlainFields("extended");
     int version = parts.version;
     if (version == 1) {
       throw new IllegalStateException("declare the new version first, with Service.version");
@@ -159,6 +269,7 @@ public final class Service<S, E> {
   /// Saves the state with this codec instead of as JSON. Nodes then compare their states only if
   /// there is a [#digest].
   public Service<S, E> stateCodec(Codec<S> codec) {
+    requirePlainFields("stateCodec");
     return with(
         next -> next.stateCodec = new ServiceParts.StateCodec<>(codec::encode, codec::decode));
   }
@@ -166,6 +277,7 @@ public final class Service<S, E> {
   /// Replaces the default digest, which covers only a state of up to 20,000 values. See
   /// [SimpleStateMachine#digest] for the rules.
   public Service<S, E> digest(ToLongFunction<S> digest) {
+    requirePlainFields("digest");
     return with(next -> next.digest = Objects.requireNonNull(digest, "digest"));
   }
 
@@ -175,12 +287,14 @@ public final class Service<S, E> {
   /// @param view quickly returns a copy of the state that later commands do not change. It must
   ///     keep the order of linked maps and sets, which `Map.copyOf` and `Set.copyOf` do not
   public Service<S, E> snapshotView(UnaryOperator<S> view) {
+    requirePlainFields("snapshotView");
     return with(next -> next.view = Objects.requireNonNull(view, "view"));
   }
 
   /// Sets the memory for pending timers, 64 MiB by default. While they need more, the kinds of
   /// command that set timers are rejected. A timer counts as its id, its JSON and 200 bytes.
   public Service<S, E> maxTimerBytes(long bytes) {
+    requirePlainFields("maxTimerBytes");
     if (bytes < 1) {
       throw new IllegalArgumentException("maxTimerBytes = " + bytes + ", permitted: 1 or more");
     }

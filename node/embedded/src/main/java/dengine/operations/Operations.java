@@ -47,7 +47,7 @@ public final class Operations {
   /// A running node.
   ///
   /// @param keys empty for a replica
-  /// @param service empty unless the node runs a service
+  /// @param services the one of a replica, or those whose tables are in the store
   /// @param port empty if the node has no address, or the application supplied its transport
   /// @param options the defaults and limits for remote callers
   /// @param configuredMembers the members whose addresses the settings may correct
@@ -57,7 +57,7 @@ public final class Operations {
       Admin admin,
       Lifecycle lifecycle,
       Optional<StoreAccess> keys,
-      Optional<RemoteService> service,
+      List<RemoteService> services,
       Optional<GrpcTransport> port,
       ServiceOptions options,
       List<ClusterMember> configuredMembers,
@@ -205,13 +205,19 @@ public final class Operations {
       latency = new RequestLatency(node, settings.slowRequestThreshold());
       port.requestCounter().onCompletion(latency);
     }
-    if (servesClients() && running.service().isPresent()) {
-      beforeNode.push(ServicePort.on(port, running.service().get(), member, running.options()));
+    if (servesClients() && running.keys().isEmpty() && !running.services().isEmpty()) {
+      beforeNode.push(
+          ServicePort.on(port, running.services().getFirst(), member, running.options()));
       return;
     }
     beforeNode.push(
         servesClients() && running.keys().isPresent()
-            ? ClientServices.on(port, running.keys().get().requests(), member, running.options())
+            ? ClientServices.on(
+                port,
+                running.keys().get().requests(),
+                running.services(),
+                member,
+                running.options())
             : MemberServices.on(port, member, running.options()));
   }
 

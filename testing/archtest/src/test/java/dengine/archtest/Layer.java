@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 enum Layer {
   SDK("api recipes proto json tls net client"),
   CORE("raft engine storage kv rocksdb"),
-  NODE("grpc machine operations embedded etcd server cli spring"),
+  NODE("grpc machine tables operations embedded etcd server cli spring"),
   TESTING("testkit fixtures chaos bench");
 
   private final String names;

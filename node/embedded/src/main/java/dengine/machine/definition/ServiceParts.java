@@ -49,6 +49,10 @@ public final class ServiceParts<S, E, X> {
   public final Map<Class<?>, Integer> since = new LinkedHashMap<>();
   public final List<ToIntFunction<Object>> requirements = new ArrayList<>();
   public final List<Class<?>> extended = new ArrayList<>();
+
+  /// Null for a service with plain fields. Otherwise the factory must not be called.
+  public @Nullable TableParts<S> tables;
+
   public int version = 1;
   public long maxTimerBytes = 64L << 20;
   public @Nullable StateCodec<S> stateCodec;
@@ -74,6 +78,7 @@ public final class ServiceParts<S, E, X> {
     copy.stateCodec = stateCodec;
     copy.digest = digest;
     copy.view = view;
+    copy.tables = tables;
     return copy;
   }
 }

@@ -10,23 +10,26 @@ import java.util.Objects;
 
 /// The [Context] of one command or timer. It collects timers and events, which take effect only if
 /// the call succeeds.
-final class CallContext<E> implements Context<E> {
+public final class CallContext<E> implements Context<E> {
   private static final int MAX_ID_LENGTH = 1024;
 
   /// Keeps sums and differences of times from overflowing.
   private static final Duration LONGEST = Duration.ofDays(365L * 10_000);
 
+  /// The limit for a transactional service. A change counts as its JSON, its id and 32 bytes.
+  private static final long MAX_BYTES = 3 << 20;
+
   /// What the call has asked for.
-  sealed interface Change {
+  public sealed interface Change {
     /// A hash of the content.
     long digest();
   }
 
-  record Publish(byte[] json, long digest) implements Change {}
+  public record Publish(byte[] json, long digest) implements Change {}
 
-  record Schedule(Timers.Timer timer, long digest) implements Change {}
+  public record Schedule(Timer timer, long digest) implements Change {}
 
-  record Cancel(String id, long digest) implements Change {}
+  public record Cancel(String id, long digest) implements Change {}
 
   private final ServiceTypes<?, E> types;
   private final long index;
@@ -34,9 +37,11 @@ final class CallContext<E> implements Context<E> {
   private final long wallTime;
   private final int version;
   private final List<Change> changes = new ArrayList<>();
+  private long bytes;
   private boolean ended;
 
-  CallContext(ServiceTypes<?, E> types, long index, long clusterTime, long wallTime, int version) {
+  public CallContext(
+      ServiceTypes<?, E> types, long index, long clusterTime, long wallTime, int version) {
     this.types = types;
     this.index = index;
     this.clusterTime = clusterTime;
@@ -44,12 +49,12 @@ final class CallContext<E> implements Context<E> {
     this.version = version;
   }
 
-  void end() {
+  public synchronized void end() {
     ended = true;
   }
 
   /// In the order in which they were asked for.
-  List<Change> changes() {
+  public List<Change> changes() {
     return changes;
   }
 
@@ -72,7 +77,7 @@ final class CallContext<E> implements Context<E> {
   public void publish(E event) {
     requireIntroduced(Objects.requireNonNull(event, "event"));
     byte[] json = ServiceTypes.encode(types.events(), event, "event");
-    add(new Publish(json, types.events().digest(event)));
+    add(new Publish(json, isCompared() ? types.events().digest(event) : 0), json.length);
   }
 
   @Override
@@ -108,12 +113,12 @@ final class CallContext<E> implements Context<E> {
       throw new IllegalArgumentException("the timer cannot be decoded again: " + failure, failure);
     }
     long digest = (types.timers.digest(timer) * 31 + id.hashCode()) * 31 + due;
-    add(new Schedule(new Timers.Timer(id, byWallClock, due, json), digest));
+    add(new Schedule(new Timer(id, byWallClock, due, json), digest), id.length() + json.length);
   }
 
   @Override
   public void cancel(String id) {
-    add(new Cancel(id, id.hashCode()));
+    add(new Cancel(id, id.hashCode()), id.length());
   }
 
   private void requireIntroduced(Object value) {
@@ -124,10 +129,21 @@ final class CallContext<E> implements Context<E> {
     }
   }
 
-  private void add(Change change) {
+  /// Whether the nodes run the call independently, and compare what it did.
+  private boolean isCompared() {
+    return types.parts.tables == null;
+  }
+
+  private synchronized void add(Change change, int size) {
     if (ended) {
       throw new IllegalStateException("a Context is valid only during the call that received it");
     }
+    if (!isCompared() && bytes + size > MAX_BYTES) {
+      throw new IllegalStateException(
+          "the events and timers of one command may take %d bytes; split the command"
+              .formatted(MAX_BYTES));
+    }
+    bytes += size + 32;
     changes.add(change);
   }
 }

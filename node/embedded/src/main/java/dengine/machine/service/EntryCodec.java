@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /// The format of a [ServiceEntry].
-record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry> {
+public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry> {
   private static final byte LOCAL_CALL = 1;
   private static final byte REMOTE_CALL = 2;
   private static final byte STAMP = 3;
@@ -53,10 +53,10 @@ record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry> {
   public ServiceEntry decode(byte[] bytes) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
-      byte kind = in.get();
-      if (kind == REMOVE_CONSUMER) {
-        return new ServiceEntry.RemoveConsumer(name(in));
+      if (isAboutConsumer(bytes)) {
+        return consumerEntry(bytes);
       }
+      byte kind = in.get();
       long first = in.getLong();
       return switch (kind) {
         case LOCAL_CALL -> new ServiceEntry.Call(first, null, commands.decode(rest(in)));
@@ -66,13 +66,32 @@ record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry> {
           yield new ServiceEntry.Call(first, ticket, commands.decode(rest(in)));
         }
         case STAMP -> new ServiceEntry.Stamp(first);
-        case ADD_CONSUMER -> new ServiceEntry.AddConsumer(name(in), first);
-        case MOVE_CONSUMER -> new ServiceEntry.MoveConsumer(name(in), first);
+
         default -> throw new IOException("it is not a command of a Service: its kind is " + kind);
       };
     } catch (BufferUnderflowException | IllegalArgumentException malformed) {
       throw new IOException("it is not a command of a Service: " + malformed, malformed);
     }
+  }
+
+  /// Whether bytes hold an entry about a consumer. No JSON begins like one.
+  public static boolean isAboutConsumer(byte[] bytes) {
+    return bytes.length > 0 && bytes[0] >= ADD_CONSUMER && bytes[0] <= REMOVE_CONSUMER;
+  }
+
+  /// Decodes an entry for which [#isAboutConsumer] is true.
+  ///
+  /// @throws BufferUnderflowException if it is truncated
+  public static ServiceEntry consumerEntry(byte[] bytes) {
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    byte kind = in.get();
+    if (kind == REMOVE_CONSUMER) {
+      return new ServiceEntry.RemoveConsumer(name(in));
+    }
+    long position = in.getLong();
+    return kind == ADD_CONSUMER
+        ? new ServiceEntry.AddConsumer(name(in), position)
+        : new ServiceEntry.MoveConsumer(name(in), position);
   }
 
   private static String name(ByteBuffer in) {

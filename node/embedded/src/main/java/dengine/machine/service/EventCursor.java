@@ -1,19 +1,26 @@
 package dengine.machine.service;
 
+import dengine.api.CompactedException;
 import dengine.api.service.Subscription;
 import dengine.engine.Node;
 import dengine.engine.ReplicaStatus;
-import dengine.machine.typed.TypedAdapter;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongFunction;
 
 /// Delivers a service's events from a position in the feed, one at a time, on the node's callback
 /// threads. It buffers nothing, so a slow receiver costs no memory. Thread-safe.
 public final class EventCursor implements Subscription {
   private static final int PAGE_EVENTS = 256;
+
+  /// Where the events come from.
+  public interface Feed {
+    /// Up to this many events that follow a position, as JSON; none only if none can be read now.
+    ///
+    /// @throws CompactedException if the next one has been dropped
+    List<byte[]> after(long position, int count);
+  }
 
   /// Where the events go.
   public interface Receiver {
@@ -36,7 +43,7 @@ public final class EventCursor implements Subscription {
   }
 
   private final Node node;
-  private final LongFunction<List<byte[]>> feed;
+  private final Feed feed;
   private final Receiver receiver;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final AtomicLong position;
@@ -46,15 +53,22 @@ public final class EventCursor implements Subscription {
 
   private volatile boolean closed;
 
-  EventCursor(
-      Node node,
-      TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine,
-      long after,
-      Receiver receiver) {
+  EventCursor(Node node, Feed feed, long after, Receiver receiver) {
     this.node = node;
-    this.feed = from -> machine.read(service -> service.eventsAfter(from, PAGE_EVENTS));
+    this.feed = feed;
     this.receiver = receiver;
     this.position = new AtomicLong(after);
+  }
+
+  /// The error for a position whose next event has been dropped.
+  ///
+  /// @param first the oldest event in the feed
+  public static CompactedException compacted(long position, long first) {
+    return new CompactedException(
+        first,
+        ("event %d is no longer in the feed, which begins with event %d; subscribe from now on,"
+                + " and then query the current state")
+            .formatted(position + 1, first));
   }
 
   /// Delivers the events that are waiting. Does not block.
@@ -86,7 +100,7 @@ public final class EventCursor implements Subscription {
   /// Returns whether there may be more.
   private boolean deliverPage() throws Exception {
     long number = position.get();
-    List<byte[]> page = feed.apply(number);
+    List<byte[]> page = feed.after(number, PAGE_EVENTS);
     for (byte[] json : page) {
       if (position.get() != number) {
         return true;
@@ -97,7 +111,7 @@ public final class EventCursor implements Subscription {
       receiver.accept(++number, json);
       skipTo(number);
     }
-    return page.size() == PAGE_EVENTS;
+    return !page.isEmpty();
   }
 
   private boolean mayDeliver() {

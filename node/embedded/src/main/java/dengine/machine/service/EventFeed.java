@@ -1,6 +1,5 @@
 package dengine.machine.service;
 
-import dengine.api.CompactedException;
 import dengine.machine.session.SizedBytes;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -93,17 +92,13 @@ final class EventFeed {
 
   /// Up to this many events that follow a position.
   ///
-  /// @throws CompactedException if the next one has been dropped
+  /// @throws dengine.api.CompactedException if the next one has been dropped
   List<byte[]> after(long position, int count) {
     if (position >= last) {
       return List.of();
     }
     if (position + 1 < first()) {
-      throw new CompactedException(
-          first(),
-          ("event %d is no longer in the feed, which begins with event %d; subscribe from now on,"
-                  + " and then query the current state")
-              .formatted(position + 1, first()));
+      throw EventCursor.compacted(position, first());
     }
     int from = head + (int) (position + 1 - first());
     return List.copyOf(events.subList(from, Math.min(events.size(), from + count)));

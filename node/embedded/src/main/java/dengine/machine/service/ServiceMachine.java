@@ -1,6 +1,5 @@
 package dengine.machine.service;
 
-import dengine.api.CompactedException;
 import dengine.api.service.CommandRejectedException;
 import dengine.engine.spi.StateMachine;
 import dengine.machine.Codec;
@@ -87,7 +86,7 @@ public final class ServiceMachine<S, E>
 
   /// Up to this many events that follow a position, as JSON.
   ///
-  /// @throws CompactedException if the next one is no longer in the feed
+  /// @throws dengine.api.CompactedException if the next one is no longer in the feed
   public List<byte[]> eventsAfter(long position, int count) {
     return feed.after(position, count);
   }
@@ -106,7 +105,7 @@ public final class ServiceMachine<S, E>
 
   private void fireTimers() {
     for (int fired = 0; fired < timersPerEntry && !feed.isOverfull(); fired++) {
-      Timers.Timer timer = timers.takeDue(clusterTime, timeOfDay.millis());
+      Timer timer = timers.takeDue(clusterTime, timeOfDay.millis());
       if (timer == null) {
         return;
       }
@@ -127,7 +126,7 @@ public final class ServiceMachine<S, E>
     }
   }
 
-  private Object decode(Timers.Timer timer) {
+  private Object decode(Timer timer) {
     try {
       return types.timers.decode(timer.json());
     } catch (IOException failure) {
@@ -197,7 +196,7 @@ public final class ServiceMachine<S, E>
       result = function.apply(context);
     } catch (CommandRejectedException rejection) {
       record(THREW);
-      return rejected(rejection);
+      return ServiceTypes.rejected(rejection);
     } catch (Throwable bug) {
       requireSurvivable(bug);
       record(THREW);
@@ -243,23 +242,16 @@ public final class ServiceMachine<S, E>
       Outcome outcome = new Outcome.Value(function.apply(state, query));
       return remote ? types.forRemoteCaller(query, true, outcome) : outcome;
     } catch (CommandRejectedException rejection) {
-      return rejected(rejection);
+      return ServiceTypes.rejected(rejection);
     } catch (Throwable bug) {
       requireSurvivable(bug);
       return failed("query-failed", query, bug);
     }
   }
 
-  private static Outcome rejected(CommandRejectedException rejection) {
-    return new Outcome.Rejected(ServiceTypes.shortened(String.valueOf(rejection.getMessage())));
-  }
-
   private Outcome failed(String event, Object request, Throwable bug) {
     activity.log.report(event, () -> describe(request), bug);
-    return new Outcome.Failed(
-        "the service threw %s for %s; see the log of a node"
-            .formatted(bug.getClass().getName(), request.getClass().getSimpleName()),
-        bug);
+    return ServiceTypes.failed(request.getClass().getSimpleName(), bug);
   }
 
   private String describe(Object request) {
@@ -280,6 +272,7 @@ public final class ServiceMachine<S, E>
             feed.consumers(),
             timers.size(),
             timers.bytes(),
+            0,
             waits || wallTimerIsDue ? Long.MAX_VALUE : timers.nextWallTime(),
             callers.size()));
   }
@@ -365,7 +358,7 @@ public final class ServiceMachine<S, E>
     historyVersion = in.readInt();
     timeOfDay.read(in);
     timers.read(in);
-    for (Timers.Timer timer : timers.all()) {
+    for (Timer timer : timers.all()) {
       // A release that has lost a kind of timer fails now, and not on all nodes when one is due.
       try {
         var unused = types.timers.decode(timer.json());

@@ -15,8 +15,8 @@ public final class ServiceMonitor {
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   final FailureLog log;
-  final LongAdder timersFired = new LongAdder();
-  final LongAdder failures = new LongAdder();
+  public final LongAdder timersFired = new LongAdder();
+  public final LongAdder failures = new LongAdder();
   final LongAdder consumerFailures = new LongAdder();
 
   /// Set while a consumer runs. Its own commands must pass a full feed, or it could never drain it.
@@ -27,12 +27,16 @@ public final class ServiceMonitor {
   /// timers are full, because they may cancel some.
   final Set<Class<?>> addTimers = ConcurrentHashMap.newKeySet();
 
+  /// Whether timers for a time of day depend on entries that carry it.
+  final boolean logsTimeOfDay;
+
   private final long maxTimerBytes;
   private volatile ServiceSummary summary = ServiceSummary.EMPTY;
   private volatile Runnable listener = () -> {};
 
   public ServiceMonitor(ServiceTypes<?, ?> types) {
     this.log = types.log;
+    this.logsTimeOfDay = types.parts.tables == null;
     this.maxTimerBytes = types.parts.maxTimerBytes;
   }
 
@@ -46,7 +50,8 @@ public final class ServiceMonitor {
     listener = task;
   }
 
-  void publish(ServiceSummary next) {
+  /// Replaces the summary. For the thread that applies.
+  public void publish(ServiceSummary next) {
     ServiceSummary last = summary;
     summary = next;
     if (next.lastEvent() != last.lastEvent()

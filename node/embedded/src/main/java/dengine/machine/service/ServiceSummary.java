@@ -7,7 +7,8 @@ import java.util.Map;
 /// @param firstEvent the number of the oldest event in the feed
 /// @param feedIsFull whether a consumer is so far behind that commands must be rejected
 /// @param consumers the number of the last event that each has processed
-/// @param nextWallTime when the next timer for a time of day is due
+/// @param failedTimers how many of the timers have failed, and wait for a retry
+/// @param nextWallTime when the leader has to put the time of day into the log for a timer
 /// @param callers the number of remote callers that are remembered
 public record ServiceSummary(
     long firstEvent,
@@ -15,13 +16,14 @@ public record ServiceSummary(
     long feedBytes,
     boolean feedIsFull,
     Map<String, Long> consumers,
-    int timers,
+    long timers,
     long timerBytes,
+    long failedTimers,
     long nextWallTime,
     int callers) {
 
   static final ServiceSummary EMPTY =
-      new ServiceSummary(1, 0, 0, false, Map.of(), 0, 0, Long.MAX_VALUE, 0);
+      new ServiceSummary(1, 0, 0, false, Map.of(), 0, 0, 0, Long.MAX_VALUE, 0);
 
   /// The number of events that the slowest consumer has yet to process.
   public long consumerLag() {

@@ -2,6 +2,7 @@ package dengine.machine.service;
 
 import dengine.api.InvalidRequestException;
 import dengine.api.service.Command;
+import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
 import dengine.json.Json;
 import dengine.json.JsonState;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The functions of a [Service] and the formats of its types. Creating it checks them, so that a
@@ -26,20 +28,20 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceTypes<S, E> {
 
   /// The limit of an event, a timer, or a result for a remote caller.
-  static final int MAX_JSON_BYTES = 1 << 20;
+  public static final int MAX_JSON_BYTES = 1 << 20;
 
   private static final int MAX_MESSAGE_LENGTH = 4096;
 
-  final ServiceParts<S, E, Context<E>> parts;
-  final FailureLog log;
-  final Json<Object> commands;
-  final Json<Object> timers;
+  public final ServiceParts<S, E, Context<E>> parts;
+  public final FailureLog log;
+  public final Json<Object> commands;
+  public final Json<Object> timers;
   private final Json<Object> queries;
   private final @Nullable Json<E> events;
   private final Map<Class<?>, Json<@Nullable Object>> commandResults = new HashMap<>();
   private final Map<Class<?>, Json<@Nullable Object>> queryResults = new HashMap<>();
 
-  /// Null if the service has its own codec for the state.
+  /// Null if the service has tables, or its own codec for the state.
   final @Nullable JsonState<S> state;
 
   /// @throws IllegalArgumentException if a type is not supported
@@ -48,12 +50,14 @@ public final class ServiceTypes<S, E> {
   }
 
   /// Takes a copy of a service's parts, which must not change afterwards.
-  @SuppressWarnings("ReferenceEquality") // two empty states may be equal
+  @SuppressWarnings({
+    "ReferenceEquality",
+    "IdentityBinaryExpression"
+  }) // two empty states may be equal
   public ServiceTypes(ServiceParts<S, E, Context<E>> parts) {
     this.parts = parts;
     this.log = new FailureLog(MachineName.requireValid(parts.name));
-    S first = parts.factory.get();
-    if (parts.factory.get() == first) {
+    if (parts.tables == null && parts.factory.get() == parts.factory.get()) {
       throw new IllegalArgumentException(
           "the factory of the service \"" + parts.name + "\" must create a new state each time");
     }
@@ -61,7 +65,8 @@ public final class ServiceTypes<S, E> {
     this.timers = Json.variantsOf(parts.timers.keySet());
     this.queries = Json.variantsOf(parts.queries.keySet());
     this.events = parts.events == Void.class ? null : Json.variants(parts.events);
-    this.state = parts.stateCodec == null ? new JsonState<>(parts.factory) : null;
+    this.state =
+        parts.stateCodec == null && parts.tables == null ? new JsonState<>(parts.factory) : null;
     for (Class<?> type : parts.commands.keySet()) {
       commandResults.put(type, Json.value(Json.typeArgument(type, Command.class)));
     }
@@ -176,8 +181,49 @@ public final class ServiceTypes<S, E> {
     }
   }
 
+  /// Encodes the result of a command.
+  ///
+  /// @throws IllegalArgumentException if that is not possible
+  @SuppressWarnings("NullAway") // the format accepts null
+  public byte[] encodeResult(Object command, @Nullable Object result) {
+    return encode(resultFormat(command), result, "result");
+  }
+
+  /// Decodes the result of a command.
+  public @Nullable Object decodeResult(Object command, byte[] json) throws IOException {
+    return resultFormat(command).decode(json);
+  }
+
+  private Json<@Nullable Object> resultFormat(Object command) {
+    return Objects.requireNonNull(commandResults.get(command.getClass()));
+  }
+
+  /// Whether the service has a command or a query with this name in the JSON.
+  public boolean has(String request) {
+    return Stream.concat(parts.commands.keySet().stream(), parts.queries.keySet().stream())
+        .anyMatch(type -> type.getSimpleName().equals(request));
+  }
+
+  /// Whether the service publishes events.
+  public boolean hasEvents() {
+    return events != null;
+  }
+
+  /// The outcome of a request that the service has declined.
+  public static Outcome rejected(CommandRejectedException rejection) {
+    return new Outcome.Rejected(shortened(String.valueOf(rejection.getMessage())));
+  }
+
+  /// The outcome of a request for which the service has thrown anything else.
+  public static Outcome failed(String request, Throwable bug) {
+    return new Outcome.Failed(
+        "the service threw %s for %s; see the log of a node"
+            .formatted(bug.getClass().getName(), request),
+        bug);
+  }
+
   /// Bounds a message that is stored for a caller.
-  static String shortened(String message) {
+  public static String shortened(String message) {
     return message.length() <= MAX_MESSAGE_LENGTH
         ? message
         : message.substring(0, MAX_MESSAGE_LENGTH) + "...";

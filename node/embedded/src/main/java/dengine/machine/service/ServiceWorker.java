@@ -4,9 +4,9 @@ import dengine.api.ClosedException;
 import dengine.api.InvalidRequestException;
 import dengine.engine.Node;
 import dengine.engine.spi.Execution;
-import dengine.machine.typed.TypedAdapter;
 import java.time.Duration;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -37,11 +37,12 @@ public final class ServiceWorker {
   private record Running(FeedConsumer consumer, EventCursor cursor) {}
 
   private final Node node;
-  private final TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine;
+  private final EventCursor.Feed feed;
   private final ServiceMonitor activity;
   private final Function<ServiceEntry, CompletableFuture<?>> submit;
   private final Execution.Worker worker;
   private final BackgroundCommand stamps;
+  private final BoundedClock clock;
   private final Queue<EventCursor> subscribers = new ConcurrentLinkedQueue<>();
   private final Map<String, Running> consumers = new ConcurrentSkipListMap<>();
   private final AtomicInteger subscriptions = new AtomicInteger();
@@ -54,13 +55,14 @@ public final class ServiceWorker {
   public ServiceWorker(
       Node node,
       Execution execution,
-      TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine,
+      EventCursor.Feed feed,
       ServiceMonitor activity,
       Function<ServiceEntry, CompletableFuture<?>> submit) {
     this.node = node;
-    this.machine = machine;
+    this.feed = feed;
     this.activity = activity;
     this.submit = submit;
+    this.clock = new BoundedClock(node);
     this.worker = execution.worker("dengine-" + node.id() + "-service", node.clock(), this::round);
     this.stamps = new BackgroundCommand(submit, STAMP_PAUSE, worker::wake);
   }
@@ -74,6 +76,11 @@ public final class ServiceWorker {
     node.beforeTermination(this::close);
   }
 
+  /// Makes subscribers and consumers that are behind read the feed again.
+  public void wake() {
+    worker.wake();
+  }
+
   /// Delivers the events after a position.
   ///
   /// @throws InvalidRequestException if the position is negative
@@ -81,7 +88,7 @@ public final class ServiceWorker {
     if (after < 0) {
       throw new InvalidRequestException("after", after, "the number of an event, or 0");
     }
-    EventCursor cursor = new EventCursor(node, machine, after, receiver);
+    EventCursor cursor = new EventCursor(node, feed, after, receiver);
     subscribers.add(cursor);
     if (closed) {
       cursor.end(new ClosedException("the replica"));
@@ -91,6 +98,21 @@ public final class ServiceWorker {
       worker.wake();
     }
     return cursor;
+  }
+
+  /// The time of day for a command's entry; empty while this node hears too few others.
+  public OptionalLong timeOfDay() {
+    return clock.millis();
+  }
+
+  /// Waits for the [#timeOfDay] until a deadline.
+  public CompletableFuture<Long> awaitTimeOfDay(long deadline) {
+    CompletableFuture<Long> time = clock.await(deadline);
+    if (closed) {
+      clock.close();
+    }
+    worker.wake();
+    return time;
   }
 
   /// The number of open subscriptions.
@@ -111,7 +133,7 @@ public final class ServiceWorker {
     }
     var recorder = new BackgroundCommand(submit, RECORD_PAUSE, worker::wake);
     var consumer = new FeedConsumer(name, node, activity, action, recorder, worker::wake);
-    Running running = new Running(consumer, new EventCursor(node, machine, 0, consumer));
+    Running running = new Running(consumer, new EventCursor(node, feed, 0, consumer));
     if (consumers.putIfAbsent(name, running) != null) {
       throw new IllegalArgumentException("this node already has the consumer \"" + name + '"');
     }
@@ -137,11 +159,14 @@ public final class ServiceWorker {
         cursor.wake();
       }
     }
-    if (node.condition().isEnding()) {
-      return Long.MAX_VALUE;
-    }
     long now = node.clock().nanoTime();
-    long next = node.isLeading() ? keepTimeOfDay(summary, now) : Long.MAX_VALUE;
+    long next = clock.round(now);
+    if (node.condition().isEnding()) {
+      return next;
+    }
+    if (node.isLeading() && activity.logsTimeOfDay) {
+      next = Math.min(next, keepTimeOfDay(summary, now));
+    }
     for (Running running : consumers.values()) {
       next = Math.min(next, running.consumer.round(running.cursor, now));
     }
@@ -151,7 +176,11 @@ public final class ServiceWorker {
   /// After an outage the replicated time of day is behind, so a new leader corrects it for the
   /// timers that are about to fire.
   private long keepTimeOfDay(ServiceSummary summary, long now) {
-    long wall = node.clock().wallMillis();
+    OptionalLong known = clock.millis();
+    if (known.isEmpty()) {
+      return now + STAMP_PAUSE.toNanos();
+    }
+    long wall = known.getAsLong();
     long term = node.role().term();
     boolean isNewLeader = term != stampedTerm && summary.timers() > 0;
     stampedTerm = term;
@@ -168,6 +197,7 @@ public final class ServiceWorker {
   private void close() {
     closed = true;
     worker.close();
+    clock.close();
     consumers.values().forEach(running -> running.cursor.close());
     for (EventCursor cursor : subscribers) {
       node.executeCallback(() -> cursor.end(new ClosedException("the replica")));

@@ -4,15 +4,15 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// The format in which the `CallerTable` keeps an outcome: `kind:1`, and then JSON or a message.
-final class StoredOutcome {
+/// The format in which an outcome is kept for retries: `kind:1`, and then JSON or a message.
+public final class StoredOutcome {
   private static final byte ENCODED = 1;
   private static final byte REJECTED = 2;
   private static final byte FAILED = 3;
 
   private StoredOutcome() {}
 
-  static byte[] encode(Outcome outcome) {
+  public static byte[] encode(Outcome outcome) {
     return switch (outcome) {
       case Outcome.Encoded(byte[] json) -> bytes(ENCODED, json);
       case Outcome.Rejected(String why) -> bytes(REJECTED, why.getBytes(StandardCharsets.UTF_8));
@@ -26,7 +26,7 @@ final class StoredOutcome {
     return ByteBuffer.allocate(1 + content.length).put(kind).put(content).array();
   }
 
-  static Outcome decode(byte[] stored) {
+  public static Outcome decode(byte[] stored) {
     byte[] content = Arrays.copyOfRange(stored, 1, stored.length);
     return switch (stored[0]) {
       case ENCODED -> new Outcome.Encoded(content);

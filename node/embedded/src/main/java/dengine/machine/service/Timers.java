@@ -15,9 +15,6 @@ import org.jspecify.annotations.Nullable;
 final class Timers {
   private static final int OVERHEAD_BYTES = 200;
 
-  /// @param byWallClock whether `due` is a time of day, and not cluster time
-  record Timer(String id, boolean byWallClock, long due, byte[] json) {}
-
   private static final Comparator<Timer> ORDER =
       Comparator.comparingLong(Timer::due).thenComparing(Timer::id);
 
@@ -28,8 +25,8 @@ final class Timers {
 
   /// Replaces any timer with the same id.
   void add(Timer timer) {
-    cancel(timer.id);
-    byId.put(timer.id, timer);
+    cancel(timer.id());
+    byId.put(timer.id(), timer);
     queueOf(timer).add(timer);
     bytes += cost(timer);
   }
@@ -43,11 +40,11 @@ final class Timers {
   }
 
   private Set<Timer> queueOf(Timer timer) {
-    return timer.byWallClock ? inWallTime : inClusterTime;
+    return timer.byWallClock() ? inWallTime : inClusterTime;
   }
 
   private static long cost(Timer timer) {
-    return (long) timer.id.length() + timer.json.length + OVERHEAD_BYTES;
+    return (long) timer.id().length() + timer.json().length + OVERHEAD_BYTES;
   }
 
   /// Removes and returns the timer that has been due the longest; null if none is due.
@@ -61,16 +58,16 @@ final class Timers {
         wallDue <= wallTime
             && (clusterDue > clusterTime || wallTime - wallDue > clusterTime - clusterDue);
     Timer timer = (byWallClock ? inWallTime : inClusterTime).first();
-    cancel(timer.id);
+    cancel(timer.id());
     return timer;
   }
 
   long nextClusterTime() {
-    return inClusterTime.isEmpty() ? Long.MAX_VALUE : inClusterTime.first().due;
+    return inClusterTime.isEmpty() ? Long.MAX_VALUE : inClusterTime.first().due();
   }
 
   long nextWallTime() {
-    return inWallTime.isEmpty() ? Long.MAX_VALUE : inWallTime.first().due;
+    return inWallTime.isEmpty() ? Long.MAX_VALUE : inWallTime.first().due();
   }
 
   Collection<Timer> all() {
@@ -89,10 +86,10 @@ final class Timers {
   void write(DataOutputStream out) throws IOException {
     out.writeInt(byId.size());
     for (Timer timer : byId.values()) {
-      out.writeUTF(timer.id);
-      out.writeBoolean(timer.byWallClock);
-      out.writeLong(timer.due);
-      SizedBytes.write(timer.json, out);
+      out.writeUTF(timer.id());
+      out.writeBoolean(timer.byWallClock());
+      out.writeLong(timer.due());
+      SizedBytes.write(timer.json(), out);
     }
   }
 

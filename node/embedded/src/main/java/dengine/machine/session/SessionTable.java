@@ -9,15 +9,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Records which commands of each submitting process have been applied. This is replicated state,
-/// owned by the thread that applies.
+/// owned by the thread that applies, or by the runner of a service with tables.
 ///
 /// A session begins with its first command, and the least recently used one is evicted if needed.
 /// Eviction cannot let a late copy through: an earlier copy was applied after [Envelope#since], so
 /// it can only have been forgotten if a session that was used after that index has been evicted.
-final class SessionTable {
+public final class SessionTable {
 
   private static final class Session {
     /// The value of `evictedUpTo` when this session began.
@@ -53,6 +54,7 @@ final class SessionTable {
   }
 
   private final int maxSessions;
+  private final LongConsumer onEviction;
   private final TreeMap<Long, Session> sessions = new TreeMap<>();
 
   /// The ids of the sessions, least recently used first.
@@ -67,11 +69,37 @@ final class SessionTable {
   private long evictedUpTo;
 
   SessionTable(int maxSessions) {
+    this(maxSessions, 0, evicted -> {});
+  }
+
+  /// Creates a table whose sessions are stored one by one.
+  ///
+  /// @param onEviction gets the id of each session that is evicted
+  public SessionTable(int maxSessions, long evictedUpTo, LongConsumer onEviction) {
     this.maxSessions = maxSessions;
+    this.evictedUpTo = evictedUpTo;
+    this.onEviction = onEviction;
+  }
+
+  /// The last index at which any evicted session was used.
+  public long evictedUpTo() {
+    return evictedUpTo;
+  }
+
+  /// What [#admit] would decide, without recording it.
+  public Verdict check(Envelope command) {
+    Session session = sessions.get(command.session());
+    if (command.since() < (session == null ? evictedUpTo : session.horizon)) {
+      return Verdict.EXPIRED;
+    }
+    return session != null
+            && (command.number() < session.next || session.ahead.contains(command.number()))
+        ? Verdict.DUPLICATE
+        : Verdict.FIRST;
   }
 
   /// Decides about the command at this index, and records it.
-  Verdict admit(Envelope command, long index) {
+  public Verdict admit(Envelope command, long index) {
     boolean sameAsLast = newest != null && newestId == command.session();
     Session session = sameAsLast ? newest : sessions.get(command.session());
     if (command.since() < (session == null ? evictedUpTo : session.horizon)) {
@@ -95,11 +123,13 @@ final class SessionTable {
 
   private void freeCapacity() {
     if (sessions.size() >= maxSessions) {
-      evictedUpTo = Objects.requireNonNull(sessions.remove(recency.removeFirst())).lastUsed;
+      long evicted = recency.removeFirst();
+      evictedUpTo = Objects.requireNonNull(sessions.remove(evicted)).lastUsed;
+      onEviction.accept(evicted);
     }
   }
 
-  int size() {
+  public int size() {
     return sessions.size();
   }
 
@@ -125,21 +155,25 @@ final class SessionTable {
     return hash;
   }
 
-  /// Writes `evictedUpTo:8 count:4`, and for each session `id:8 horizon:8 lastUsed:8 next:8 count:4
-  /// number:8...`.
+  /// Writes `evictedUpTo:8 count:4`, and for each session `id:8` and what [#writeSession] writes.
   void write(DataOutputStream out) throws IOException {
     out.writeLong(evictedUpTo);
     out.writeInt(sessions.size());
-    for (Map.Entry<Long, Session> entry : sessions.entrySet()) {
-      Session session = entry.getValue();
-      out.writeLong(entry.getKey());
-      out.writeLong(session.horizon);
-      out.writeLong(session.lastUsed);
-      out.writeLong(session.next);
-      out.writeInt(session.ahead.size());
-      for (long number : session.ahead) {
-        out.writeLong(number);
-      }
+    for (long id : sessions.keySet()) {
+      out.writeLong(id);
+      writeSession(id, out);
+    }
+  }
+
+  /// Writes `horizon:8 lastUsed:8 next:8 count:4 number:8...`.
+  public void writeSession(long id, DataOutputStream out) throws IOException {
+    Session session = Objects.requireNonNull(sessions.get(id));
+    out.writeLong(session.horizon);
+    out.writeLong(session.lastUsed);
+    out.writeLong(session.next);
+    out.writeInt(session.ahead.size());
+    for (long number : session.ahead) {
+      out.writeLong(number);
     }
   }
 
@@ -148,15 +182,32 @@ final class SessionTable {
     clear();
     evictedUpTo = in.readLong();
     for (int count = in.readInt(); count > 0; count--) {
-      long id = in.readLong();
-      Session session = new Session(in.readLong());
-      session.lastUsed = in.readLong();
-      session.next = in.readLong();
-      for (int numbers = in.readInt(); numbers > 0; numbers--) {
-        session.ahead.add(in.readLong());
-      }
-      sessions.put(id, session);
+      var unused = readSession(in.readLong(), in);
     }
+    sortByLastUse();
+  }
+
+  /// Adds or replaces a session, and returns the index of its last use. Call [#sortByLastUse] after
+  /// the last one.
+  public long readSession(long id, DataInputStream in) throws IOException {
+    Session session = new Session(in.readLong());
+    session.lastUsed = in.readLong();
+    session.next = in.readLong();
+    for (int numbers = in.readInt(); numbers > 0; numbers--) {
+      session.ahead.add(in.readLong());
+    }
+    sessions.put(id, session);
+    return session.lastUsed;
+  }
+
+  /// Skips what [#writeSession] wrote.
+  public static void skipSession(DataInputStream in) throws IOException {
+    in.skipNBytes(3L * Long.BYTES);
+    in.skipNBytes((long) in.readInt() * Long.BYTES);
+  }
+
+  /// Restores the order of eviction.
+  public void sortByLastUse() {
     sessions.entrySet().stream()
         .sorted(Comparator.comparingLong(entry -> entry.getValue().lastUsed))
         .forEach(entry -> recency.add(entry.getKey()));

@@ -1,0 +1,149 @@
+package dengine.embedded;
+
+import dengine.api.ReadPolicy;
+import dengine.api.service.Command;
+import dengine.api.service.Event;
+import dengine.api.service.Query;
+import dengine.api.service.ServiceClient;
+import dengine.api.service.Subscription;
+import dengine.kv.request.Delivery;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceEntry;
+import dengine.machine.service.ServiceTypes;
+import dengine.tables.TableService;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// A [transactional service][dengine.machine.Service#transactional] that an [EmbeddedEngine] runs:
+///
+/// ```java
+/// var engine = EmbeddedEngine.builder(config).service(Bank.SERVICE).start();
+/// var bank = engine.service(Bank.SERVICE);
+/// UUID receipt = bank.submit(new Transfer("ada", "bob", 5));
+/// bank.consume("mail", event -> mailer.send(event.value()));
+/// ```
+///
+/// Commands, queries and subscriptions work on any node. Futures complete, and listeners run, on
+/// threads that the node does not depend on, so they may block. Thread-safe.
+///
+/// @param <S> the state
+/// @param <E> the events
+public final class EmbeddedService<S, E> implements ServiceClient<E> {
+
+  /// Keeps the engine from being reported as lost while the application has only this object.
+  private final EmbeddedEngine engine;
+
+  private final TableService<S, E> service;
+  private final Set<Subscription> subscriptions = ConcurrentHashMap.newKeySet();
+
+  EmbeddedService(EmbeddedEngine engine, TableService<S, E> service) {
+    this.engine = engine;
+    this.service = service;
+  }
+
+  private Duration deadline() {
+    return Replica.checked(engine.config().deadline());
+  }
+
+  private <T> T await(Supplier<CompletableFuture<T>> call, boolean isCommand) {
+    engine.node().checkMayBlock();
+    return LocalCalls.await(call.get(), isCommand);
+  }
+
+  private CompletableFuture<Outcome> asCallback(CompletableFuture<Outcome> outcome) {
+    return Futures.deliver(outcome, engine.node(), Delivery.CALLBACK);
+  }
+
+  @Override
+  public <R extends @Nullable Object> R submit(Command<R> command) {
+    return submit(command, deadline());
+  }
+
+  @Override
+  public <R extends @Nullable Object> R submit(Command<R> command, Duration deadline) {
+    Outcome outcome = await(() -> service.submit(command, Replica.checked(deadline)), true);
+    return LocalCalls.resultOf(service.types(), command, outcome);
+  }
+
+  @Override
+  public <R extends @Nullable Object> CompletableFuture<R> submitAsync(Command<R> command) {
+    return submitAsync(command, deadline());
+  }
+
+  /// Like [#submitAsync(Command)], with another deadline.
+  public <R extends @Nullable Object> CompletableFuture<R> submitAsync(
+      Command<R> command, Duration deadline) {
+    ServiceTypes<S, E> types = service.types();
+    return LocalCalls.map(
+        asCallback(service.submit(command, Replica.checked(deadline))),
+        outcome -> LocalCalls.<R>resultOf(types, command, outcome));
+  }
+
+  @Override
+  public <R extends @Nullable Object> R query(Query<R> query, ReadPolicy policy) {
+    return LocalCalls.valueOf(await(() -> service.query(query, false, policy, deadline()), false));
+  }
+
+  @Override
+  public <R extends @Nullable Object> CompletableFuture<R> queryAsync(Query<R> query) {
+    return LocalCalls.map(
+        asCallback(service.query(query, false, ReadPolicy.LINEARIZABLE, deadline())),
+        LocalCalls::<R>valueOf);
+  }
+
+  /// Runs any function on the tables, as a linearizable query. It must not return a table or a
+  /// lazy stream, because those are only valid while it runs.
+  ///
+  /// @throws dengine.api.service.ServiceFailedException if the function throws, or overruns the
+  ///     default deadline
+  public <T extends @Nullable Object> T read(Function<? super S, T> query) {
+    return LocalCalls.valueOf(await(() -> service.read(query, deadline()), false));
+  }
+
+  @Override
+  public Subscription subscribe(Consumer<Event<E>> listener) {
+    return subscribe(await(() -> service.lastEvent(deadline()), false), listener);
+  }
+
+  @Override
+  public Subscription subscribe(long after, Consumer<Event<E>> listener) {
+    Subscription subscription =
+        service.worker().subscribe(after, LocalCalls.receiver(service.types(), listener::accept));
+    Set<Subscription> open = subscriptions;
+    open.add(subscription);
+    var unused = subscription.ended().whenComplete((none, failure) -> open.remove(subscription));
+    return subscription;
+  }
+
+  /// Runs a side effect for each event, at least once and in order, while this node is the leader.
+  /// Call this with the same name on every node. See [ServiceReplica#consume].
+  ///
+  /// @param name 1 to 100 letters, digits, dots, hyphens or underscores
+  /// @throws IllegalArgumentException if this node already has a consumer with this name
+  public void consume(String name, ServiceReplica.SideEffect<E> action) {
+    Objects.requireNonNull(action, "action");
+    service.worker().consume(name, LocalCalls.receiver(service.types(), action));
+  }
+
+  /// Makes the cluster forget a consumer, and stop keeping events for it. A leader that still runs
+  /// it adds it again, so first remove the call of [#consume] from every node.
+  public void removeConsumer(String name) {
+    service.worker().stopConsumer(name);
+    var entry = new ServiceEntry.RemoveConsumer(name);
+    var unused = await(() -> service.submitOwn(entry, deadline()), true);
+  }
+
+  /// Ends the subscriptions that were made through this object. The service and its consumers run
+  /// until the engine is closed.
+  @Override
+  public void close() {
+    subscriptions.forEach(Subscription::close);
+  }
+}

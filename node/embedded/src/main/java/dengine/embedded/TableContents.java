@@ -1,0 +1,91 @@
+package dengine.embedded;
+
+import dengine.engine.Node;
+import dengine.grpc.service.RemoteService;
+import dengine.kv.KeyValueStore;
+import dengine.kv.access.GuardedStore;
+import dengine.kv.request.RequestContext;
+import dengine.kv.rows.RowSpace;
+import dengine.machine.Service;
+import dengine.tables.Reads;
+import dengine.tables.SchemaGuard;
+import dengine.tables.TableServices;
+import dengine.tables.runner.Definition;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Sets up the transactional services of an [EmbeddedEngine] during startup.
+final class TableContents {
+
+  private final NodeSetup setup;
+  private final List<Definition<?, ?>> definitions = new ArrayList<>();
+  private @Nullable SchemaGuard schemas;
+  TableServices.Tuning tuning = TableServices.Tuning.STANDARD;
+
+  TableContents(NodeSetup setup) {
+    this.setup = setup;
+  }
+
+  void add(Service<?, ?> service) {
+    if (definitions.stream().anyMatch(added -> added.name().equals(service.name()))) {
+      throw new IllegalArgumentException(
+          "a service with the name \"" + service.name() + "\" was already added");
+    }
+    definitions.add(Definition.of(service));
+    setup.runsService = true;
+  }
+
+  /// Checks the services against their stored schemas, before anything is opened.
+  void prepare() {
+    Optional<Path> directory =
+        setup.storage == null ? Optional.of(setup.config.dataDir()) : Optional.empty();
+    schemas = new SchemaGuard(definitions, directory);
+  }
+
+  void requireSupport(KeyValueStore store) {
+    if (!definitions.isEmpty() && store.newestVersion() < RowSpace.VERSION) {
+      throw new IllegalArgumentException(
+          "the store does not support tables; a wrapper must forward newestVersion, setVersion and"
+              + " rows");
+    }
+  }
+
+  TableServices start(NodeHost host, GuardedStore store, NodeReads reads) {
+    Node node = host.node();
+    var parts =
+        new TableServices.Setup(
+            node,
+            store,
+            viewsOf(reads),
+            setup.execution,
+            setup.random,
+            Replica.checked(host.config().deadline()),
+            tuning);
+    var services = new TableServices(definitions, Objects.requireNonNull(schemas), parts);
+    services.start(store);
+    host.operations().closeBeforeNode(services::drain);
+    return services;
+  }
+
+  private static Reads viewsOf(NodeReads reads) {
+    return (policy, deadline, lookup) -> {
+      try {
+        RequestContext context = RequestContext.ofApplication(deadline).withForwarding();
+        return reads.readAsync(context, policy, lookup, Runnable::run);
+      } catch (RuntimeException rejected) {
+        return CompletableFuture.failedFuture(rejected);
+      }
+    };
+  }
+
+  List<RemoteService> remoteCallers(NodeHost host, TableServices services) {
+    return services.all().stream()
+        .<RemoteService>map(service -> new RemoteCallers(service, host, setup.execution))
+        .toList();
+  }
+}

@@ -1,0 +1,51 @@
+package dengine.machine;
+
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/// A sorted map in the state of a [transactional service][Service#transactional]. It is valid only
+/// during the command, timer or query that receives the state, and a query cannot change it.
+///
+/// A command sees its own changes. They take effect together when it returns, and are discarded if
+/// it throws. Rows are stored as JSON, so each read returns a copy: to change a row, put it.
+///
+/// Keys are strings, integers, `UUID`, `Instant`, enums, or records of these. Records are sorted by
+/// their first component, then by the second, and so on. Strings are sorted by code points, and
+/// enums and UUIDs by their text. Neither keys, their components nor rows may be null.
+///
+/// @param <K> the keys, of up to 1,024 bytes
+/// @param <V> the rows, of up to 1 MiB as JSON
+public interface Table<K, V> {
+
+  /// The row with this key, if there is one.
+  Optional<V> get(K key);
+
+  /// Whether there is a row with this key.
+  boolean contains(K key);
+
+  /// Adds or replaces a row.
+  void put(K key, V row);
+
+  /// Replaces a row with the result of a function, and returns the new row.
+  ///
+  /// @throws dengine.api.service.CommandRejectedException if there is no such row
+  V update(K key, UnaryOperator<V> change);
+
+  /// Like [#update(Object, UnaryOperator)], but the function gets `initial` if there is no row.
+  V update(K key, V initial, UnaryOperator<V> change);
+
+  /// Removes a row, and returns whether there was one.
+  boolean remove(K key);
+
+  /// The number of rows. It is stored, so this reads no rows.
+  long size();
+
+  /// All rows, in ascending order of their keys.
+  Rows<K, V> rows();
+
+  /// The rows whose key is a record that begins with these components. With keys such as `record
+  /// Booking(String show, int seat)`, `rowsWith("hamlet")` has the seats of one show.
+  ///
+  /// @throws IllegalArgumentException if the values do not match the key's first components
+  Rows<K, V> rowsWith(Object... leadingComponents);
+}

@@ -1,0 +1,38 @@
+package dengine.machine.definition;
+
+import dengine.json.StoredNames;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/// What an application has said about the tables of a transactional service.
+///
+/// @param state the record of the tables and cells
+/// @param conversions oldest first
+/// @param timeLimit how long a handler may run
+public record TableParts<S>(
+    Class<S> state, StoredNames names, List<Conversion> conversions, Duration timeLimit) {
+
+  /// Turns the rows of an earlier type into those of the next one.
+  ///
+  /// @param table the name of the state's component
+  public record Conversion(String table, Class<?> oldRow, Function<Object, ?> function) {}
+
+  public TableParts(Class<S> state) {
+    this(state, StoredNames.UNCHANGED, List.of(), Duration.ofSeconds(2));
+  }
+
+  public TableParts<S> with(StoredNames changed) {
+    return new TableParts<>(state, changed, conversions, timeLimit);
+  }
+
+  public TableParts<S> with(Conversion added) {
+    var all = Stream.concat(conversions.stream(), Stream.of(added)).toList();
+    return new TableParts<>(state, names, all, timeLimit);
+  }
+
+  public TableParts<S> with(Duration limit) {
+    return new TableParts<>(state, names, conversions, limit);
+  }
+}

@@ -1,0 +1,34 @@
+package dengine.machine.service;
+
+import dengine.api.ReadPolicy;
+import dengine.machine.session.CallerTable;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// A service of either kind on a running node, as its local and remote callers use it. No method
+/// blocks or throws: a future fails with a `DEngineException`, which is not wrapped. Thread-safe.
+public interface ServiceEndpoint<S, E> {
+
+  ServiceTypes<S, E> types();
+
+  ServiceMonitor activity();
+
+  ServiceWorker worker();
+
+  /// Submits a remote caller's command.
+  ///
+  /// @param json the command as it has arrived
+  /// @param ticket null if the caller does not retry
+  CompletableFuture<Outcome> submitRemote(
+      Object command, byte[] json, CallerTable.@Nullable Ticket ticket, Duration deadline);
+
+  /// Runs a query.
+  ///
+  /// @param remote whether to encode the result
+  CompletableFuture<Outcome> query(
+      Object query, boolean remote, ReadPolicy policy, Duration deadline);
+
+  /// The number of the newest event, as a linearizable read finds it.
+  CompletableFuture<Long> lastEvent(Duration deadline);
+}

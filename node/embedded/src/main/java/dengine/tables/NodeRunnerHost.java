@@ -1,0 +1,64 @@
+package dengine.tables;
+
+import dengine.engine.Completion;
+import dengine.engine.Node;
+import dengine.engine.spi.Capacity;
+import dengine.kv.KeyValueStore;
+import dengine.kv.rows.RowSpace;
+import dengine.kv.rows.RowView;
+import dengine.tables.runner.RunnerHost;
+import java.time.Duration;
+import java.util.OptionalLong;
+
+/// The [RunnerHost] of a real node.
+record NodeRunnerHost(Node node, KeyValueStore store) implements RunnerHost {
+
+  /// A batch that takes longer counts as lost. That is safe, but its commands then run again.
+  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(30);
+
+  /// Whether every member can store rows, and understands a [PeerMessage].
+  static boolean supportsTables(Node node) {
+    return node.committedMembership().membership().version().stateMachine() >= RowSpace.VERSION;
+  }
+
+  @Override
+  public long leadingTerm() {
+    long term = node.role().term();
+    return node.isLeading() && node.hasRegainedState() && supportsTables(node) ? term : 0;
+  }
+
+  @Override
+  public void propose(byte[] command, Completion completion) {
+    node.propose(command, PROPOSAL_TIMEOUT, completion);
+  }
+
+  @Override
+  public RowView rows() {
+    return store.rows();
+  }
+
+  @Override
+  public long appliedIndex() {
+    return node.appliedIndex();
+  }
+
+  @Override
+  public Capacity capacity() {
+    return node.capacity();
+  }
+
+  @Override
+  public long freeBytes() {
+    return node.services().freeBytes();
+  }
+
+  @Override
+  public OptionalLong timeOfDay() {
+    return node.services().timeOfDay();
+  }
+
+  @Override
+  public void stop(Throwable cause) {
+    node.services().stopNode(cause);
+  }
+}

@@ -1,0 +1,18 @@
+package dengine.tables;
+
+import dengine.machine.session.Envelope;
+import dengine.tables.runner.Reply;
+
+/// What a node and the leader send each other about a command. `docs/internals/peer-protocol.md`
+/// has the format.
+sealed interface PeerMessage {
+
+  /// An attempt of a command.
+  ///
+  /// @param call chosen by the sender, and repeated in the reply
+  record Submit(String service, long call, Envelope ticket, long timeoutNanos, byte[] payload)
+      implements PeerMessage {}
+
+  /// How that attempt has ended.
+  record Replied(String service, long call, Reply reply) implements PeerMessage {}
+}

@@ -1,0 +1,127 @@
+package dengine.tables;
+
+import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceTypes;
+import dengine.machine.service.StoredOutcome;
+import dengine.machine.session.Envelope;
+import dengine.machine.session.SizedBytes;
+import dengine.tables.runner.Fields;
+import dengine.tables.runner.Reply;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.List;
+
+/// Encodes and decodes a [PeerMessage].
+final class PeerMessages {
+
+  private static final byte SUBMIT = 1;
+  private static final byte DONE = 2;
+  private static final byte EXPIRED = 3;
+  private static final byte FORGOTTEN = 4;
+  private static final byte RETRY = 5;
+  private static final byte REJECTED = 6;
+
+  /// A reason's code is its position here, so only append.
+  private static final List<Reply.Reason> REASONS =
+      List.of(Reply.Reason.INVALID, Reply.Reason.QUOTA, Reply.Reason.OVERLOAD);
+
+  private PeerMessages() {}
+
+  static byte[] encode(PeerMessage message) {
+    return Fields.write(
+        out -> {
+          switch (message) {
+            case PeerMessage.Submit submit -> write(submit, out);
+            case PeerMessage.Replied(String service, long call, Reply reply) -> {
+              out.writeUTF(service);
+              out.writeLong(call);
+              write(reply, out);
+            }
+          }
+        });
+  }
+
+  private static void write(PeerMessage.Submit submit, DataOutputStream out) throws IOException {
+    out.writeUTF(submit.service());
+    out.writeLong(submit.call());
+    out.writeByte(SUBMIT);
+    out.writeLong(submit.ticket().session());
+    out.writeLong(submit.ticket().number());
+    out.writeLong(submit.ticket().oldestPending());
+    out.writeLong(submit.ticket().since());
+    out.writeLong(submit.timeoutNanos());
+    SizedBytes.write(submit.payload(), out);
+  }
+
+  private static void write(Reply reply, DataOutputStream out) throws IOException {
+    switch (reply) {
+      case Reply.Done(Outcome.Expired(long index), long revision) -> {
+        out.writeByte(EXPIRED);
+        out.writeLong(revision);
+        out.writeLong(index);
+      }
+      case Reply.Done(Outcome.Forgotten(), long revision) -> {
+        out.writeByte(FORGOTTEN);
+        out.writeLong(revision);
+      }
+      case Reply.Done(Outcome outcome, long revision) -> {
+        out.writeByte(DONE);
+        out.writeLong(revision);
+        SizedBytes.write(StoredOutcome.encode(outcome), out);
+      }
+      case Reply.Retry(boolean mayBeApplied) -> {
+        out.writeByte(RETRY);
+        out.writeBoolean(mayBeApplied);
+      }
+      case Reply.Rejected(Reply.Reason reason, String message) -> {
+        out.writeByte(REJECTED);
+        out.writeByte(REASONS.indexOf(reason));
+        out.writeUTF(ServiceTypes.shortened(message));
+      }
+    }
+  }
+
+  /// Ignores trailing bytes, so that a later release may append fields.
+  ///
+  /// @throws IOException if the bytes are malformed, or of an unknown kind
+  static PeerMessage decode(byte[] bytes) throws IOException {
+    DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
+    String service = in.readUTF();
+    long call = in.readLong();
+    byte kind = in.readByte();
+    if (kind != SUBMIT) {
+      return new PeerMessage.Replied(service, call, reply(kind, in));
+    }
+    var ticket = new Envelope(0, 1, in.readLong(), in.readLong(), in.readLong(), in.readLong());
+    return new PeerMessage.Submit(service, call, ticket, in.readLong(), SizedBytes.read(in));
+  }
+
+  private static Reply reply(byte kind, DataInputStream in) throws IOException {
+    if (kind == RETRY) {
+      return new Reply.Retry(in.readBoolean());
+    }
+    if (kind == REJECTED) {
+      int reason = in.readUnsignedByte();
+      return new Reply.Rejected(
+          reason < REASONS.size() ? REASONS.get(reason) : Reply.Reason.INVALID, in.readUTF());
+    }
+    long revision = in.readLong();
+    Outcome outcome =
+        switch (kind) {
+          case DONE -> outcome(SizedBytes.read(in));
+          case EXPIRED -> new Outcome.Expired(in.readLong());
+          case FORGOTTEN -> new Outcome.Forgotten();
+          default -> throw new IOException("a message of the unknown kind " + kind);
+        };
+    return new Reply.Done(outcome, revision);
+  }
+
+  private static Outcome outcome(byte[] stored) throws IOException {
+    if (stored.length == 0) {
+      throw new IOException("an empty outcome");
+    }
+    return StoredOutcome.decode(stored);
+  }
+}

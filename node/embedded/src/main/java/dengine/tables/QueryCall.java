@@ -1,0 +1,85 @@
+package dengine.tables;
+
+import dengine.kv.rows.RowView;
+import dengine.machine.service.Outcome;
+import dengine.tables.guard.Overrun;
+import dengine.tables.guard.Watchdog;
+import dengine.tables.state.CallRows;
+import dengine.tables.state.StoredRows;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// One query, from its submission to its outcome. Thread-safe.
+final class QueryCall implements Watchdog.Call {
+
+  final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+  final Function<CallRows, Outcome> function;
+  final long deadline;
+
+  private final String name;
+  private final long limitNanos;
+  private final StoredRows stored;
+  private final CallRows rows;
+  private boolean ended;
+
+  /// Set before the query runs.
+  volatile Consumer<@Nullable Overrun> onAbandoned = overrun -> {};
+
+  /// @param function runs the application's code
+  QueryCall(
+      String service,
+      String name,
+      Function<CallRows, Outcome> function,
+      long deadline,
+      long limitNanos) {
+    this.name = name;
+    this.function = function;
+    this.deadline = deadline;
+    this.limitNanos = limitNanos;
+    this.stored = new StoredRows(service);
+    this.rows = CallRows.ofQuery(stored);
+  }
+
+  /// Takes over the view that the query will read, in place of any earlier one.
+  synchronized RowView readFrom(RowView view) {
+    var unused = stored.open(view);
+    if (ended) {
+      stored.close();
+    }
+    return view;
+  }
+
+  CallRows rows() {
+    return rows;
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public long limitNanos() {
+    return limitNanos;
+  }
+
+  /// Also releases the view.
+  @Override
+  public synchronized void end() {
+    ended = true;
+    rows.end();
+    stored.close();
+  }
+
+  void fail(Throwable failure) {
+    end();
+    outcome.completeExceptionally(failure);
+  }
+
+  @Override
+  public void abandoned(@Nullable Overrun overrun) {
+    onAbandoned.accept(overrun);
+  }
+}

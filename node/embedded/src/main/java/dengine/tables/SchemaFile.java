@@ -1,0 +1,92 @@
+package dengine.tables;
+
+import dengine.engine.file.PortableFiles;
+import dengine.machine.session.SizedBytes;
+import dengine.tables.runner.Fields;
+import dengine.tables.schema.Schema;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/// The node's copy of the stored schemas, as `count:4 (name length:4 schema)... crc:4`. After a
+/// restart, the store lacks what the log has yet to replay. This file lets a release be checked
+/// before its node starts. It is only a cache: without it, the check follows when the node has
+/// caught up. Not thread-safe.
+final class SchemaFile {
+
+  private static final System.Logger LOG = System.getLogger(SchemaFile.class.getName());
+  private static final String NAME = "SCHEMAS";
+
+  /// Null if the application has supplied the storage.
+  private final @Nullable Path file;
+
+  private final Map<String, Schema> schemas = new TreeMap<>();
+
+  SchemaFile(Optional<Path> directory) {
+    file = directory.map(one -> one.resolve(NAME)).orElse(null);
+    try {
+      if (file != null && Files.exists(file)) {
+        parse(Files.readAllBytes(file));
+      }
+    } catch (IOException | UncheckedIOException unreadable) {
+      schemas.clear();
+      LOG.log(System.Logger.Level.WARNING, "event=schemas-ignored file=" + file, unreadable);
+    }
+  }
+
+  private void parse(byte[] bytes) throws IOException {
+    int end = bytes.length - Integer.BYTES;
+    if (end < 0 || ByteBuffer.wrap(bytes).getInt(end) != checksum(bytes, end)) {
+      throw new IOException("its checksum is wrong");
+    }
+    Fields.read(
+        bytes,
+        in -> {
+          for (int count = in.readInt(); count > 0; count--) {
+            schemas.put(in.readUTF(), Schema.decode(SizedBytes.read(in)));
+          }
+        });
+  }
+
+  private static int checksum(byte[] bytes, int length) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes, 0, length);
+    return (int) crc.getValue();
+  }
+
+  Schema get(String service) {
+    return schemas.getOrDefault(service, Schema.EMPTY);
+  }
+
+  /// Records the schema that the node has applied.
+  void update(String service, Schema schema) {
+    if (schema.equals(get(service)) || file == null) {
+      return;
+    }
+    schemas.put(service, schema);
+    byte[] content =
+        Fields.write(
+            out -> {
+              out.writeInt(schemas.size());
+              for (Map.Entry<String, Schema> one : schemas.entrySet()) {
+                out.writeUTF(one.getKey());
+                SizedBytes.write(one.getValue().encode(), out);
+              }
+              out.writeInt(0);
+            });
+    int end = content.length - Integer.BYTES;
+    ByteBuffer.wrap(content).putInt(end, checksum(content, end));
+    try {
+      PortableFiles.replace(file, file.resolveSibling(NAME + ".new"), content);
+    } catch (IOException failure) {
+      LOG.log(System.Logger.Level.WARNING, "event=schemas-not-written file=" + file, failure);
+    }
+  }
+}

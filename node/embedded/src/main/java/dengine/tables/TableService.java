@@ -1,0 +1,303 @@
+package dengine.tables;
+
+import dengine.api.ClusterUnavailableException;
+import dengine.api.DEngineException;
+import dengine.api.InvalidRequestException;
+import dengine.api.ReadPolicy;
+import dengine.api.RejectedException;
+import dengine.engine.spi.StorageException;
+import dengine.machine.service.EntryCodec;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceEndpoint;
+import dengine.machine.service.ServiceEntry;
+import dengine.machine.service.ServiceMonitor;
+import dengine.machine.service.ServiceSummary;
+import dengine.machine.service.ServiceTypes;
+import dengine.machine.service.ServiceWorker;
+import dengine.machine.session.CallerTable;
+import dengine.tables.guard.Watchdog;
+import dengine.tables.runner.Definition;
+import dengine.tables.runner.FeedRows;
+import dengine.tables.runner.Header;
+import dengine.tables.runner.Runner;
+import dengine.tables.runner.RunnerParts;
+import dengine.tables.schema.Schema;
+import dengine.tables.state.Keys;
+import dengine.tables.state.RowReader;
+import dengine.tables.state.StoredRows;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// One transactional service on one node. Its futures complete on threads that must not be blocked.
+public final class TableService<S, E> implements ServiceEndpoint<S, E> {
+
+  /// The stored schema that queries have last checked.
+  ///
+  /// @param obstacle why this release cannot read the tables; null if it can
+  private record Checked(byte @Nullable [] schema, @Nullable String obstacle) {}
+
+  private final RunnerParts<S, E> parts;
+  private final Definition<S, E> service;
+  private final Runner<S, E> runner;
+  private final Queries queries;
+  private final CommandSender sender;
+  private final ServiceWorker worker;
+  private final int maxCommandBytes;
+  /// Whether a subscriber has to be woken once the store has a state again.
+  private final AtomicBoolean hasWaitingReaders = new AtomicBoolean();
+
+  private volatile Checked checked = new Checked(null, null);
+
+  TableService(RunnerParts<S, E> parts, TableServices.Setup node, long caller, Runnable wake) {
+    this.parts = parts;
+    this.service = parts.service();
+    this.maxCommandBytes = node.store().limits().maxRequestBytes();
+    String thread = "dengine-" + node.node().id() + "-" + service.name();
+    this.runner = new Runner<>(thread + "-runner", parts);
+    this.queries = new Queries(thread + "-query", parts, node.reads());
+    this.sender = new CommandSender(service.name(), node.node(), caller, runner::offer, wake);
+    this.worker =
+        new ServiceWorker(
+            node.node(),
+            parts.execution(),
+            this::eventsAfter,
+            parts.monitor(),
+            entry -> submitOwn(entry, node.deadline()));
+  }
+
+  void start() {
+    try {
+      publishSummary();
+    } catch (StorageException.Corrupt | RejectedException replaced) {
+      // The store is about to get a snapshot, after which the summary is published.
+    }
+    runner.start();
+    queries.start();
+    worker.start();
+  }
+
+  private List<byte[]> eventsAfter(long position, int count) {
+    try {
+      return stored(rows -> FeedRows.after(rows, position, count));
+    } catch (ClusterUnavailableException discarded) {
+      hasWaitingReaders.set(true);
+      return List.of();
+    }
+  }
+
+  /// Reads from this node's store as it is.
+  private <T> T stored(Function<RowReader, T> read) {
+    try (StoredRows rows = new StoredRows(service.name())) {
+      return read.apply(rows.open(parts.host().rows()));
+    }
+  }
+
+  /// Tells subscribers, consumers and metrics about the applied state.
+  synchronized void publishSummary() {
+    parts.monitor().publish(stored(Header::read).summary());
+    if (hasWaitingReaders.getAndSet(false)) {
+      worker.wake();
+    }
+  }
+
+  /// The schema in this node's store; null if there is none.
+  byte @Nullable [] storedSchema() {
+    return stored(rows -> Optional.ofNullable(rows.get(Keys.of(Keys.SCHEMA)))).orElse(null);
+  }
+
+  Runner<S, E> runner() {
+    return runner;
+  }
+
+  CommandSender sender() {
+    return sender;
+  }
+
+  /// Enforces deadlines and time limits, and returns when that is next due.
+  long round(long now) {
+    parts.watchdog().tick(now);
+    queries.endOverdue(now);
+    return Math.min(now + Watchdog.TICK_NANOS, sender.round(now));
+  }
+
+  void close() {
+    parts.watchdog().close();
+    runner.close();
+    queries.close();
+    sender.close();
+  }
+
+  public Definition<S, E> definition() {
+    return service;
+  }
+
+  /// The number of threads that were abandoned in a handler, and have not returned.
+  public int stuckThreads() {
+    return parts.watchdog().stuck();
+  }
+
+  @Override
+  public ServiceTypes<S, E> types() {
+    return service.types();
+  }
+
+  @Override
+  public ServiceMonitor activity() {
+    return parts.monitor();
+  }
+
+  @Override
+  public ServiceWorker worker() {
+    return worker;
+  }
+
+  /// Submits a local caller's command. Its result is encoded.
+  ///
+  /// @throws IllegalStateException if a handler of this service calls it
+  public CompletableFuture<Outcome> submit(Object command, Duration deadline) {
+    requireOutsideHandler();
+    return failing(
+        () -> {
+          types().requireCommand(Objects.requireNonNull(command, "command"));
+          return send(command, encode(command), null, deadline);
+        });
+  }
+
+  private void requireOutsideHandler() {
+    if (parts.watchdog().isCalling()) {
+      throw new IllegalStateException(
+          "a handler cannot call its own service; use its tables, or publish an event for a"
+              + " consumer");
+    }
+  }
+
+  private byte[] encode(Object command) {
+    try {
+      return types().commands.encode(command);
+    } catch (IOException failure) {
+      throw new InvalidRequestException("the command cannot be encoded: " + failure.getMessage());
+    }
+  }
+
+  @Override
+  public CompletableFuture<Outcome> submitRemote(
+      Object command, byte[] json, CallerTable.@Nullable Ticket ticket, Duration deadline) {
+    return failing(() -> send(command, json, ticket, deadline));
+  }
+
+  private CompletableFuture<Outcome> send(
+      Object command, byte[] json, CallerTable.@Nullable Ticket ticket, Duration deadline) {
+    if (json.length > maxCommandBytes) {
+      throw new InvalidRequestException(
+          "command bytes", json.length, "0 to " + maxCommandBytes + " (limits.max_request_size)");
+    }
+    activity().requireSpace(command);
+    return sender.submit(json, ticket, deadline);
+  }
+
+  /// Adds, moves or removes a consumer.
+  public CompletableFuture<Outcome> submitOwn(ServiceEntry entry, Duration deadline) {
+    try {
+      byte[] payload = new EntryCodec(types().commands).encode(entry);
+      return failing(() -> sender.submit(payload, null, deadline));
+    } catch (IOException onlyForCommands) {
+      throw new UncheckedIOException(onlyForCommands);
+    }
+  }
+
+  private static <T> CompletableFuture<T> failing(Supplier<CompletableFuture<T>> start) {
+    try {
+      return start.get();
+    } catch (DEngineException rejected) {
+      return CompletableFuture.failedFuture(rejected);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Outcome> query(
+      Object query, boolean remote, ReadPolicy policy, Duration deadline) {
+    return failing(
+        () -> {
+          types().requireQuery(Objects.requireNonNull(query, "query"));
+          var function = Objects.requireNonNull(types().parts.queries.get(query.getClass()));
+          return run(
+              query.getClass().getSimpleName(),
+              state -> {
+                Outcome outcome = new Outcome.Value(function.apply(state, query));
+                return remote ? types().forRemoteCaller(query, true, outcome) : outcome;
+              },
+              policy,
+              deadline);
+        });
+  }
+
+  /// Runs any function on the tables, as a linearizable query.
+  public CompletableFuture<Outcome> read(
+      Function<? super S, ? extends @Nullable Object> function, Duration deadline) {
+    return run(
+        "read",
+        state -> new Outcome.Value(function.apply(state)),
+        ReadPolicy.LINEARIZABLE,
+        deadline);
+  }
+
+  private CompletableFuture<Outcome> run(
+      String name, Function<S, Outcome> function, ReadPolicy policy, Duration deadline) {
+    requireOutsideHandler();
+    return queries.run(
+        name,
+        rows -> {
+          requireReadable(rows.get(Keys.of(Keys.SCHEMA)));
+          return function.apply(service.state().bind(rows));
+        },
+        policy,
+        deadline);
+  }
+
+  /// A release that has forgotten a declaration would return wrong results.
+  private void requireReadable(byte @Nullable [] schema) {
+    Checked last = checked;
+    if (!Arrays.equals(last.schema, schema)) {
+      Optional<String> obstacle = service.compatibility(Schema.decode(schema)).obstacleToCommands();
+      last = new Checked(schema, obstacle.map(service::incompatible).orElse(null));
+      checked = last;
+    }
+    if (last.obstacle != null) {
+      throw new IllegalStateException(last.obstacle);
+    }
+  }
+
+  @Override
+  public CompletableFuture<Long> lastEvent(Duration deadline) {
+    CompletableFuture<Long> last = new CompletableFuture<>();
+    var unused =
+        queries
+            .run(
+                "subscribe",
+                rows -> new Outcome.Value(Header.of(rows.get(Keys.of(Keys.HEADER))).summary()),
+                ReadPolicy.LINEARIZABLE,
+                deadline)
+            .whenComplete(
+                (outcome, failure) -> {
+                  if (outcome instanceof Outcome.Value(ServiceSummary summary)) {
+                    last.complete(summary.lastEvent());
+                  } else {
+                    last.completeExceptionally(
+                        failure != null
+                            ? failure
+                            : new ClusterUnavailableException("this node cannot read the feed"));
+                  }
+                });
+    return last;
+  }
+}

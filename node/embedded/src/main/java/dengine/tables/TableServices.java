@@ -1,0 +1,218 @@
+package dengine.tables;
+
+import dengine.engine.Node;
+import dengine.engine.spi.Clock;
+import dengine.engine.spi.Execution;
+import dengine.engine.spi.StorageException;
+import dengine.kv.access.GuardedStore;
+import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceMonitor;
+import dengine.tables.guard.Watchdog;
+import dengine.tables.runner.Definition;
+import dengine.tables.runner.Reply;
+import dengine.tables.runner.Request;
+import dengine.tables.runner.RunnerHost;
+import dengine.tables.runner.RunnerParts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/// The transactional services of one node. A node without any has an instance too, so that it can
+/// reject the commands that other nodes send to it as their leader. Thread-safe.
+public final class TableServices {
+
+  private static final System.Logger LOG = System.getLogger(TableServices.class.getName());
+
+  /// A longer wait is none that a caller asked for.
+  private static final long LONGEST_NANOS = Duration.ofDays(365).toNanos();
+
+  private static final long DRAIN_MILLIS = 1000;
+
+  /// What a simulation may replace.
+  ///
+  /// @param host wraps each runner's view of its node
+  public record Tuning(ServiceMachine.Capacities capacities, UnaryOperator<RunnerHost> host) {
+    public static final Tuning STANDARD = new Tuning(ServiceMachine.Capacities.STANDARD, it -> it);
+  }
+
+  /// The parts of a running node.
+  ///
+  /// @param deadline of the node's own commands
+  public record Setup(
+      Node node,
+      GuardedStore store,
+      Reads reads,
+      Execution execution,
+      RandomGenerator random,
+      Duration deadline,
+      Tuning tuning) {}
+
+  private final Node node;
+  private final SchemaGuard schemas;
+  private final Map<String, TableService<?, ?>> services = new LinkedHashMap<>();
+
+  /// Null if there are no services.
+  private final Execution.@Nullable Worker worker;
+
+  private volatile boolean closed;
+
+  /// Creates the services without starting them.
+  public TableServices(List<Definition<?, ?>> definitions, SchemaGuard schemas, Setup setup) {
+    this.node = setup.node();
+    this.schemas = schemas;
+    Execution.Worker rounds =
+        definitions.isEmpty()
+            ? null
+            : setup
+                .execution()
+                .worker("dengine-" + node.id() + "-tables", node.clock(), this::round);
+    this.worker = rounds;
+    for (Definition<?, ?> definition : definitions) {
+      services.put(definition.name(), create(definition, setup, Objects.requireNonNull(rounds)));
+    }
+  }
+
+  private static <S, E> TableService<S, E> create(
+      Definition<S, E> definition, Setup setup, Execution.Worker rounds) {
+    Clock clock = setup.node().clock();
+    var parts =
+        new RunnerParts<>(
+            definition,
+            setup.tuning().host().apply(new NodeRunnerHost(setup.node(), setup.store())),
+            new ServiceMonitor(definition.types()),
+            new Watchdog(),
+            setup.execution(),
+            clock,
+            setup.tuning().capacities());
+    // With the clocks, because an application may give its random source a fixed seed.
+    long origin = (clock.nanoTime() * 31 + clock.wallMillis()) * 31 + setup.node().incarnation();
+    long caller = new SplittableRandom(origin).nextLong() ^ setup.random().nextLong();
+    return new TableService<>(parts, setup, caller, rounds::wake);
+  }
+
+  /// Starts the services, which end with the node.
+  public void start(GuardedStore store) {
+    node.services().listen(this::received);
+    if (worker == null) {
+      return;
+    }
+    node.beforeTermination(this::close);
+    store.whenRowsChange(() -> services.values().forEach(TableService::publishSummary));
+    services.values().forEach(TableService::start);
+    var unusedConditions = node.watchCondition(unused -> wake());
+    var unusedVersions = node.watchMembership(unused -> wake());
+    var unusedRepairs = node.watchReplicas(unused -> wake());
+    worker.start();
+  }
+
+  private void wake() {
+    services.values().forEach(service -> service.runner().wake());
+    Objects.requireNonNull(worker).wake();
+  }
+
+  /// In the order in which they were added.
+  public List<TableService<?, ?>> all() {
+    return List.copyOf(services.values());
+  }
+
+  private void received(int from, byte[] bytes) {
+    try {
+      switch (PeerMessages.decode(bytes)) {
+        case PeerMessage.Submit submit -> submit(from, submit);
+        case PeerMessage.Replied(String name, long call, Reply reply) -> {
+          TableService<?, ?> service = services.get(name);
+          if (service != null) {
+            service.sender().replied(call, reply);
+          }
+        }
+      }
+    } catch (IOException malformed) {
+      LOG.log(System.Logger.Level.DEBUG, () -> "event=message-ignored from=" + from, malformed);
+    }
+  }
+
+  private void submit(int from, PeerMessage.Submit submit) {
+    String name = submit.service();
+    long call = submit.call();
+    Consumer<Reply> replyTo =
+        reply ->
+            node.services()
+                .send(from, PeerMessages.encode(new PeerMessage.Replied(name, call, reply)));
+    TableService<?, ?> service = services.get(name);
+    if (service != null) {
+      long deadline = node.clock().nanoTime() + Math.clamp(submit.timeoutNanos(), 0, LONGEST_NANOS);
+      service.runner().offer(new Request(submit.ticket(), submit.payload(), deadline, replyTo));
+    } else if (node.isLeading()) {
+      String why =
+          "the leader, node %d, does not run the service \"%s\"; deploy it on all nodes"
+              .formatted(node.id(), name);
+      replyTo.accept(new Reply.Rejected(Reply.Reason.INVALID, why));
+    } else {
+      replyTo.accept(Reply.NOT_RUN);
+    }
+  }
+
+  private long round() {
+    long now = node.clock().nanoTime();
+    long next = Long.MAX_VALUE;
+    for (TableService<?, ?> service : services.values()) {
+      checkSchema(service);
+      next = closed ? next : Math.min(next, service.round(now));
+    }
+    return next;
+  }
+
+  private void checkSchema(TableService<?, ?> service) {
+    try {
+      if (!closed && node.hasCaughtUp() && node.hasRegainedState()) {
+        schemas.update(service);
+      }
+    } catch (StorageException.Inconsistent | UncheckedIOException unreadable) {
+      node.services().stopNode(unreadable);
+    } catch (RuntimeException unavailable) {
+      // The store is being replaced or closed, or has failed, which its other readers report.
+      LOG.log(System.Logger.Level.DEBUG, "event=schema-not-checked", unavailable);
+    }
+  }
+
+  /// Begins a graceful stop: rejects new commands, and briefly waits for the pending ones.
+  public void drain() {
+    List<CompletableFuture<?>> pending = new ArrayList<>();
+    for (TableService<?, ?> service : services.values()) {
+      pending.addAll(service.sender().stopAccepting());
+      service.runner().recordTime();
+    }
+    try {
+      node.checkMayBlock();
+      if (node.role().leader() != 0) {
+        var all = CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new));
+        all.exceptionally(failure -> null).get(DRAIN_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (IllegalStateException | ExecutionException | TimeoutException unfinished) {
+      LOG.log(System.Logger.Level.DEBUG, "event=commands-not-drained", unfinished);
+    }
+    services.values().forEach(this::checkSchema);
+  }
+
+  private void close() {
+    closed = true;
+    Objects.requireNonNull(worker).close();
+    services.values().forEach(TableService::close);
+  }
+}

@@ -1,0 +1,170 @@
+package dengine.tables.guard;
+
+import dengine.api.ClosedException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Enforces the time limits of one service's handlers. Thread-safe.
+///
+/// Java cannot stop a thread. So a handler that overruns its limit loses its access to the tables,
+/// its thread is interrupted, and another thread continues. A kind of request that has two such
+/// threads is not run again until one of them returns, which bounds their number.
+///
+/// Time is counted in calls of [#tick], so a pause of the whole process does not count.
+public final class Watchdog {
+
+  /// How often [#tick] should be called.
+  public static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private static final int MAX_STUCK = 2;
+
+  /// One run of the application's code. The methods are called from the watchdog's thread too.
+  public interface Call {
+    /// Names the kind of request, such as the class of a command.
+    String name();
+
+    long limitNanos();
+
+    /// Ends the code's access to the tables.
+    void end();
+
+    /// The call has overrun its limit, or the node is stopping. Its thread will not continue.
+    ///
+    /// @param overrun has the stack of that thread; null if the node is stopping
+    void abandoned(@Nullable Overrun overrun);
+  }
+
+  private static final class Running {
+    final Call call;
+    final Thread thread = Thread.currentThread();
+
+    /// Set by the thread when it returns, or by the watchdog when it gives up, whichever is first.
+    final AtomicBoolean decided = new AtomicBoolean();
+
+    /// Negative until the first tick. Owned by the thread that ticks.
+    long elapsed = -1;
+
+    Running(Call call) {
+      this.call = call;
+    }
+  }
+
+  private final Set<Running> running = ConcurrentHashMap.newKeySet();
+
+  /// The abandoned calls whose threads have not returned.
+  private final Set<Running> stuck = ConcurrentHashMap.newKeySet();
+
+  /// Orders [#close] after a tick that is replacing a thread.
+  private final Lock lock = new ReentrantLock();
+
+  private volatile boolean closed;
+  private long lastTick;
+
+  /// Runs the application's code, unless the watchdog is closed.
+  ///
+  /// @return what the code has thrown; null if it has returned
+  /// @throws Abandoned if it has overrun its limit, or the node is stopping
+  public @Nullable Throwable run(Call call, Runnable code) {
+    Running own = new Running(call);
+    running.add(own);
+    Throwable thrown = null;
+    try {
+      if (closed) {
+        throw new ClosedException("the engine");
+      }
+      code.run();
+    } catch (Throwable failure) {
+      thrown = failure;
+    }
+    boolean inTime = own.decided.compareAndSet(false, true);
+    running.remove(own);
+    if (!inTime) {
+      lock.lock(); // until the watchdog has interrupted this thread
+      try {
+        stuck.remove(own);
+      } finally {
+        lock.unlock();
+      }
+    }
+    var unused = Thread.interrupted(); // an interrupted worker could not sleep
+    if (!inTime) {
+      throw new Abandoned();
+    }
+    call.end();
+    return thrown;
+  }
+
+  /// Whether the node is stopping. The outcome of a call may then have been caused by that.
+  public boolean isClosed() {
+    return closed;
+  }
+
+  /// Whether the current thread is in a call.
+  public boolean isCalling() {
+    Thread current = Thread.currentThread();
+    return running.stream().anyMatch(one -> one.thread.equals(current));
+  }
+
+  /// The number of abandoned threads that have not returned.
+  public int stuck() {
+    return stuck.size();
+  }
+
+  /// Why a request must not run now; null if it may.
+  public @Nullable String rejection(Supplier<String> name) {
+    if (stuck.size() < MAX_STUCK
+        || stuck.stream().filter(one -> one.call.name().equals(name.get())).count() < MAX_STUCK) {
+      return null;
+    }
+    return ("%s is suspended, because %d earlier calls have overrun their time limit and are still"
+            + " running; fix its handler, or restart this node")
+        .formatted(name.get(), MAX_STUCK);
+  }
+
+  /// Abandons the calls that have overrun their limits. For one thread.
+  public void tick(long now) {
+    long passed = Math.clamp(now - lastTick, 0, 2 * TICK_NANOS);
+    lastTick = now;
+    lock.lock();
+    try {
+      for (Running one : running) {
+        one.elapsed = one.elapsed < 0 ? 0 : one.elapsed + passed;
+        if (one.elapsed >= one.call.limitNanos() && !closed) {
+          abandon(one, true);
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /// Abandons all calls, and runs no more.
+  public void close() {
+    lock.lock();
+    try {
+      closed = true;
+      running.forEach(one -> abandon(one, false));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void abandon(Running one, boolean hasOverrun) {
+    if (!one.decided.compareAndSet(false, true)) {
+      return;
+    }
+    running.remove(one);
+    stuck.add(one);
+    Overrun overrun = new Overrun(one.call.name(), one.call.limitNanos(), one.thread);
+    one.call.end();
+    one.thread.setName(one.thread.getName() + "-abandoned");
+    one.thread.interrupt();
+    one.call.abandoned(hasOverrun ? overrun : null);
+  }
+}

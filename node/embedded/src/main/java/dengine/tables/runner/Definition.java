@@ -1,0 +1,43 @@
+package dengine.tables.runner;
+
+import dengine.machine.Service;
+import dengine.machine.definition.TableParts;
+import dengine.machine.service.ServiceTypes;
+import dengine.tables.schema.Compatibility;
+import dengine.tables.schema.Schema;
+import dengine.tables.state.StateBinder;
+import java.time.Duration;
+
+/// A transactional service whose types have been checked. Thread-safe.
+public record Definition<S, E>(ServiceTypes<S, E> types, StateBinder<S> state, Duration timeLimit) {
+
+  /// Checks a service.
+  ///
+  /// @throws IllegalArgumentException if the service has plain fields, or an unsupported type
+  public static <S, E> Definition<S, E> of(Service<S, E> service) {
+    var parts = service.parts();
+    TableParts<S> tables = parts.tables;
+    if (tables == null) {
+      throw new IllegalArgumentException(
+          "the service \"%s\" has plain fields; run it with a ServiceReplica"
+              .formatted(parts.name));
+    }
+    return new Definition<>(
+        new ServiceTypes<>(parts), new StateBinder<>(tables), tables.timeLimit());
+  }
+
+  public String name() {
+    return types.name();
+  }
+
+  /// Compares this release with a stored schema.
+  public Compatibility compatibility(Schema stored) {
+    return new Compatibility(state.type(), stored);
+  }
+
+  /// The message for an obstacle that [#compatibility] has found.
+  public String incompatible(String obstacle) {
+    return "this release of the service \"%s\" cannot read its tables. %s Nothing was changed"
+        .formatted(name(), obstacle);
+  }
+}

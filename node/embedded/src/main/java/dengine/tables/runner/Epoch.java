@@ -1,0 +1,293 @@
+package dengine.tables.runner;
+
+import dengine.api.service.CommandRejectedException;
+import dengine.kv.rows.RowBatch;
+import dengine.machine.service.CallContext;
+import dengine.machine.service.EntryCodec;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceMonitor;
+import dengine.tables.guard.Overrun;
+import dengine.tables.schema.Compatibility;
+import dengine.tables.schema.Schema;
+import dengine.tables.state.CallRows;
+import dengine.tables.state.Keys;
+import dengine.tables.state.Layer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// What a runner does between a takeover and the first batch that fails: it runs commands and
+/// timers, and collects their effects in batches. It is dropped as a whole, with everything that is
+/// pending. Owned by the runner.
+final class Epoch<S, E> {
+
+  /// A clock that is set back by less leaves `Context.now` standing until it has caught up.
+  private static final long MAX_STANDSTILL_MILLIS = 60_000;
+
+  private static final long MAX_RESULT_BYTES = 16 << 20;
+
+  /// The revision of the takeover.
+  final long id;
+
+  final PendingRows rows;
+  ClusterClock clock;
+
+  private final RunnerParts<S, E> parts;
+  private final Definition<S, E> service;
+  private final ServiceMonitor monitor;
+  private final ServiceMachine.Capacities capacities;
+  private final Header header;
+  private final CallerRows callers;
+  private final FeedRows feed;
+  private final TimerRows timers;
+  private final boolean keepsUnknown;
+
+  /// Why this release runs no commands; null if it does.
+  final @Nullable String obstacle;
+
+  /// The last value of `Context.index`. A batch has at most [Batch#MAX_CALLS] and an entry of its
+  /// own, so the values of earlier epochs are all lower than this one's first.
+  private long index;
+
+  /// Alternates, so that neither kind of timer can starve the other.
+  private boolean wallClockFirst;
+
+  /// The number of batches so far.
+  long sequence;
+
+  // As of the current round.
+  private long timeOfDay;
+  private long appliedIndex;
+  private long freeBytes;
+  private long limitBytes;
+
+  /// Reads the service's state, and adds this release to its schema.
+  ///
+  /// @param rows opened after the takeover was applied
+  Epoch(RunnerParts<S, E> parts, PendingRows rows, long id, ClusterClock clock) {
+    this.parts = parts;
+    this.service = parts.service();
+    this.monitor = parts.monitor();
+    this.capacities = parts.capacities();
+    this.rows = rows;
+    this.id = id;
+    this.clock = clock;
+    this.index = Math.multiplyExact(id, Batch.MAX_CALLS);
+    this.header = Header.read(rows.layer);
+    this.callers = new CallerRows(rows, header, capacities.callers());
+    this.feed = new FeedRows(rows, header);
+    this.timers = new TimerRows(rows, header);
+    Schema stored = Schema.decode(rows.layer.get(Keys.of(Keys.SCHEMA)));
+    Compatibility compatibility = service.compatibility(stored);
+    this.keepsUnknown = compatibility.lacksAnything();
+    this.obstacle = compatibility.obstacleToCommands().map(service::incompatible).orElse(null);
+    Schema extended = stored.with(service.state().type());
+    if (obstacle == null && extended.generation() != stored.generation()) {
+      rows.put(Keys.of(Keys.SCHEMA), extended.encode());
+      rows.open.isNeeded = true;
+    }
+  }
+
+  /// Prepares a round.
+  ///
+  /// @param growthInFlight of the batches that are proposed, and not known to be applied
+  void begin(RunnerHost host, long wallMillis, long growthInFlight) {
+    timeOfDay = wallMillis;
+    if (wallMillis > header.timeOfDay || wallMillis < header.timeOfDay - MAX_STANDSTILL_MILLIS) {
+      header.timeOfDay = wallMillis;
+    }
+    appliedIndex = host.appliedIndex();
+    freeBytes = host.freeBytes() - growthInFlight;
+    limitBytes = host.capacity().limitBytes();
+  }
+
+  /// Events and results are not rejected on a full cluster, so a small quota limits them further.
+  private long maxFeedBytes() {
+    return Math.min(capacities.feedBytes(), limitBytes / 8);
+  }
+
+  /// Responds to a request that needs no handler, and returns whether it is one.
+  boolean respondsWithoutHandler(Request request) {
+    Outcome outcome = callers.earlierOutcome(request.ticket());
+    if (outcome == null && EntryCodec.isAboutConsumer(request.payload())) {
+      feed.apply(EntryCodec.consumerEntry(request.payload()));
+      outcome = new Outcome.Encoded(new byte[0]);
+      callers.add(request.ticket(), outcome, appliedIndex);
+    }
+    if (outcome != null) {
+      rows.open.calls++;
+      rows.open.responses.add(new Batch.Response(request, outcome));
+    }
+    return outcome != null;
+  }
+
+  /// A timer that is due; null if there is none.
+  TimerRows.@Nullable Stored dueTimer(long now) {
+    if (timersWait()) {
+      return null;
+    }
+    wallClockFirst = !wallClockFirst;
+    TimerRows.Stored due = dueTimer(wallClockFirst, now);
+    return due != null ? due : dueTimer(!wallClockFirst, now);
+  }
+
+  private TimerRows.@Nullable Stored dueTimer(boolean byWallClock, long now) {
+    return timers.due(byWallClock, byWallClock ? timeOfDay : clock.atLeast(now));
+  }
+
+  /// Otherwise a timer that renews itself could fill the store behind a stuck consumer.
+  private boolean timersWait() {
+    return obstacle != null || (header.feedIsFull && header.feedBytes > 2 * maxFeedBytes());
+  }
+
+  /// Milliseconds until a timer may be due; [Long#MAX_VALUE] if none will.
+  long millisToNextTimer(long now) {
+    if (timersWait() || header.timers == 0) {
+      return Long.MAX_VALUE;
+    }
+    return Math.min(
+        timers.earliest(false) - clock.atLeast(now),
+        timers.earliest(true) - Math.max(0, timeOfDay));
+  }
+
+  /// Whether a timer may be waiting for cluster time, which then has to be recorded in the log.
+  boolean hasDelays() {
+    return header.timers > 0 && timers.earliest(false) != Long.MAX_VALUE;
+  }
+
+  /// Creates the call for a [Request] or a timer.
+  HandlerCall<S, E> call(Object source, long now, Consumer<@Nullable Overrun> onAbandoned) {
+    rows.open.calls++;
+    var context =
+        new CallContext<>(service.types(), ++index, clock.atMost(now), header.timeOfDay, 1);
+    return new HandlerCall<>(
+        service, source, CallRows.ofCommand(rows.layer, keepsUnknown), context, onAbandoned);
+  }
+
+  /// Adds the effects of a call to the open batch, or its failure.
+  ///
+  /// @param thrown by the handler; null if it has returned
+  /// @throws RuntimeException if the store has failed during the call
+  void finish(HandlerCall<S, E> call, @Nullable Throwable thrown, long now) {
+    Throwable failure = call.rows.failure();
+    if (failure instanceof RuntimeException ofStore) {
+      throw ofStore;
+    }
+    if (failure != null) {
+      rows.layer.clearCaches();
+    }
+    Throwable problem = failure == null ? thrown : failure;
+    Reply.Rejected rejection = null;
+    try {
+      rejection = problem == null ? takeEffect(call) : null;
+    } catch (TooLargeException tooLarge) {
+      problem = tooLarge;
+    }
+    Request request = call.request;
+    if (request == null) {
+      finishTimer(call, rejection == null ? problem : rejection.toException(), now);
+    } else if (rejection != null) {
+      request.replyTo().accept(rejection);
+    } else {
+      Outcome outcome = problem == null ? new Outcome.Encoded(call.result) : failed(call, problem);
+      callers.add(request.ticket(), outcome, appliedIndex);
+      rows.open.responses.add(new Batch.Response(request, outcome));
+    }
+  }
+
+  /// Returns why the call has no effect; null if it has.
+  private Reply.@Nullable Rejected takeEffect(HandlerCall<S, E> call) throws TooLargeException {
+    if (call.invalid != null) {
+      return new Reply.Rejected(
+          Reply.Reason.INVALID,
+          call.invalid.getMessage() + "; the leader may run an earlier release");
+    }
+    Layer writes = call.rows.finish();
+    TimerRows.Changes timerChanges = timers.change(writes);
+    if (call.timer != null) {
+      timerChanges.cancel(call.timer.timer().id());
+    }
+    List<byte[]> events = new ArrayList<>();
+    for (CallContext.Change change : call.context.changes()) {
+      switch (change) {
+        case CallContext.Publish publish -> events.add(publish.json());
+        case CallContext.Schedule schedule ->
+            timerChanges.set(new TimerRows.Stored(schedule.timer(), 0));
+        case CallContext.Cancel cancel -> timerChanges.cancel(cancel.id());
+      }
+    }
+    requireFits(writes, events, call.result);
+    long growth = call.rows.growth() + timerChanges.growth();
+    if (growth > 0 && growth > freeBytes - Math.max(0, rows.open.growth)) {
+      return new Reply.Rejected(
+          Reply.Reason.QUOTA,
+          ("%s needs %d more bytes, but the cluster's data has reached its limit; delete data, or"
+                  + " raise limits.max_data_size on all nodes")
+              .formatted(call.name(), growth));
+    }
+    rows.open.growth += growth;
+    writes.writes().forEach(rows::add);
+    timerChanges.commit();
+    events.forEach(feed::add);
+    return null;
+  }
+
+  private static void requireFits(Layer writes, List<byte[]> events, byte[] result)
+      throws TooLargeException {
+    long bytes = result.length;
+    for (RowBatch.Write write : writes.writes()) {
+      bytes += write.bytes();
+    }
+    for (byte[] event : events) {
+      bytes += Integer.BYTES + event.length;
+    }
+    if (bytes > CallRows.MAX_BYTES) {
+      throw new TooLargeException(bytes);
+    }
+  }
+
+  /// A call's effects would not fit into a log entry.
+  private static final class TooLargeException extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    TooLargeException(long bytes) {
+      super(
+          "the rows, timers, events and result have %d bytes, permitted: %d; split the command"
+              .formatted(bytes, CallRows.MAX_BYTES));
+    }
+  }
+
+  private Outcome failed(HandlerCall<S, E> call, Throwable problem) {
+    monitor.failures.add(problem instanceof CommandRejectedException ? 0 : 1);
+    return parts.outcomeOf("command-failed", call.name(), problem);
+  }
+
+  private void finishTimer(HandlerCall<S, E> call, @Nullable Throwable problem, long now) {
+    if (problem == null) {
+      rows.open.timersFired++;
+      return;
+    }
+    monitor.failures.increment();
+    parts.report("timer-failed", "request=" + call.name() + " detail=\"it is retried\"", problem);
+    Layer writes = new Layer(rows.layer, false);
+    TimerRows.Changes changes = timers.change(writes);
+    changes.set(Objects.requireNonNull(call.timer).retried(clock.atMost(now)));
+    writes.writes().forEach(rows::add);
+    changes.commit();
+  }
+
+  /// Completes the open batch, and opens the next one.
+  Batch seal() {
+    sequence++;
+    callers.seal(id + sequence, Math.min(MAX_RESULT_BYTES, limitBytes / 16));
+    boolean dropsMore = feed.seal(maxFeedBytes());
+    rows.put(Keys.of(Keys.HEADER), header.encode());
+    Batch sealed = rows.open;
+    rows.open = new Batch();
+    rows.open.isNeeded = dropsMore;
+    return sealed;
+  }
+}

@@ -1,0 +1,143 @@
+package dengine.tables.runner;
+
+import dengine.machine.service.EventCursor;
+import dengine.machine.service.ServiceEntry;
+import dengine.machine.session.SizedBytes;
+import dengine.tables.state.Keys;
+import dengine.tables.state.RowReader;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Stores a service's recent events, and moves its consumers. Owned by the runner.
+///
+/// A row has consecutive events of one batch, as `(length:4 json)...`. Like the feed of a service
+/// with plain fields, it keeps half of its limit, and drops older events unless a consumer still
+/// needs them.
+public final class FeedRows {
+
+  private static final int MAX_ROW_EVENTS = 256;
+  private static final int MAX_ROW_BYTES = 64 << 10;
+  private static final int OVERHEAD_BYTES = 100;
+
+  /// Bounds the work of one batch after a consumer has caught up.
+  private static final int MAX_DROPPED_ROWS = 10_000;
+
+  private static final byte[] END = Keys.endOf(Keys.of(Keys.EVENTS));
+
+  private final PendingRows rows;
+  private final Header header;
+
+  /// The events that have no row yet.
+  private final List<byte[]> added = new ArrayList<>();
+
+  private int addedBytes;
+
+  /// The last event of the previous batch.
+  private long lastSealed;
+
+  FeedRows(PendingRows rows, Header header) {
+    this.rows = rows;
+    this.header = header;
+    this.lastSealed = header.lastEvent;
+  }
+
+  /// Reads events from any node's store; see [EventCursor.Feed#after].
+  public static List<byte[]> after(RowReader stored, long position, int count) {
+    Header header = Header.read(stored);
+    if (position >= header.lastEvent) {
+      return List.of();
+    }
+    if (position + 1 < header.firstEvent) {
+      throw EventCursor.compacted(position, header.firstEvent);
+    }
+    List<byte[]> events = new ArrayList<>();
+    long[] bytes = {0};
+    stored.forEach(
+        Keys.of(Keys.EVENTS, position + 1),
+        END,
+        (key, value) -> {
+          List<byte[]> ofRow = decode(value);
+          int wanted = (int) Math.min(ofRow.size(), lastOf(key) - position);
+          events.addAll(ofRow.subList(ofRow.size() - wanted, ofRow.size()));
+          bytes[0] += value.length;
+          return events.size() < count && bytes[0] < MAX_ROW_BYTES;
+        });
+    return events.subList(0, Math.min(count, events.size()));
+  }
+
+  private static List<byte[]> decode(byte[] row) {
+    List<byte[]> events = new ArrayList<>();
+    Fields.read(
+        row,
+        in -> {
+          while (in.available() > 0) {
+            events.add(SizedBytes.read(in));
+          }
+        });
+    return events;
+  }
+
+  private static long lastOf(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(1);
+  }
+
+  void add(byte[] json) {
+    added.add(json);
+    addedBytes += Integer.BYTES + json.length;
+    header.lastEvent++;
+    if (added.size() == MAX_ROW_EVENTS || addedBytes >= MAX_ROW_BYTES) {
+      writeRow();
+    }
+  }
+
+  private void writeRow() {
+    ByteBuffer row = ByteBuffer.allocate(addedBytes);
+    added.forEach(json -> row.putInt(json.length).put(json));
+    rows.put(Keys.of(Keys.EVENTS, header.lastEvent), row.array());
+    header.feedBytes += addedBytes + OVERHEAD_BYTES;
+    added.clear();
+    addedBytes = 0;
+  }
+
+  /// Adds, moves or removes a consumer.
+  void apply(ServiceEntry entry) {
+    long last = header.lastEvent;
+    switch (entry) {
+      case ServiceEntry.AddConsumer(String name, long position) ->
+          header.consumers.putIfAbsent(name, Math.clamp(position, 0, last));
+      case ServiceEntry.MoveConsumer(String name, long position) ->
+          header.consumers.computeIfPresent(name, (unused, old) -> Math.clamp(position, old, last));
+      case ServiceEntry.RemoveConsumer(String name) -> header.consumers.remove(name);
+      default -> throw new IllegalArgumentException("not about a consumer: " + entry);
+    }
+  }
+
+  /// Writes the events of the open batch, and drops old ones.
+  ///
+  /// @return whether there are more to drop
+  boolean seal(long maxBytes) {
+    // The events of this batch stay in any case, because no subscriber has had a chance to read
+    // them.
+    long droppable = lastSealed;
+    lastSealed = header.lastEvent;
+    if (!added.isEmpty()) {
+      writeRow();
+    }
+    long consumed = header.consumers.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
+    int[] dropped = {0};
+    if (header.feedBytes > maxBytes / 2 && consumed >= header.firstEvent) {
+      rows.layer.forEach(
+          Keys.of(Keys.EVENTS, header.firstEvent),
+          Keys.of(Keys.EVENTS, Math.min(consumed, droppable) + 1),
+          (key, value) -> {
+            rows.delete(key);
+            header.firstEvent = lastOf(key) + 1;
+            header.feedBytes -= value.length + OVERHEAD_BYTES;
+            return ++dropped[0] < MAX_DROPPED_ROWS && header.feedBytes > maxBytes / 2;
+          });
+    }
+    header.feedIsFull = header.feedBytes > maxBytes && consumed < header.lastEvent;
+    return dropped[0] == MAX_DROPPED_ROWS;
+  }
+}

@@ -1,0 +1,108 @@
+package dengine.tables.runner;
+
+import dengine.machine.service.ServiceSummary;
+import dengine.tables.state.Keys;
+import dengine.tables.state.RowReader;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// The counters of a service, and the positions of its consumers. Every batch stores them, and
+/// every node reads them. Not thread-safe.
+///
+/// Format: `1 timeOfDay:8 evictedUpTo:8 callers:4 firstEvent:8 lastEvent:8 feedBytes:8
+/// feedIsFull:1 timers:8 timerBytes:8 failedTimers:8 consumers:4 (name position:8)...`
+public final class Header {
+
+  private static final byte FORMAT = 1;
+
+  long timeOfDay;
+  long evictedUpTo;
+  int callers;
+  long firstEvent = 1;
+  long lastEvent;
+  long feedBytes;
+  boolean feedIsFull;
+  long timers;
+  long timerBytes;
+  long failedTimers;
+  final TreeMap<String, Long> consumers = new TreeMap<>();
+
+  private Header() {}
+
+  /// Reads the header of a service, which is empty before its first batch.
+  ///
+  /// @throws java.io.UncheckedIOException if it is malformed
+  public static Header read(RowReader rows) {
+    return of(rows.get(Keys.of(Keys.HEADER)));
+  }
+
+  /// Decodes a header; null stands for that of a service without a batch.
+  public static Header of(byte @Nullable [] stored) {
+    Header header = new Header();
+    if (stored != null) {
+      Fields.read(stored, header::read);
+    }
+    return header;
+  }
+
+  private void read(DataInputStream in) throws IOException {
+    byte format = in.readByte();
+    if (format != FORMAT) {
+      throw new IOException("the header of a service has the unknown format " + format);
+    }
+    timeOfDay = in.readLong();
+    evictedUpTo = in.readLong();
+    callers = in.readInt();
+    firstEvent = in.readLong();
+    lastEvent = in.readLong();
+    feedBytes = in.readLong();
+    feedIsFull = in.readBoolean();
+    timers = in.readLong();
+    timerBytes = in.readLong();
+    failedTimers = in.readLong();
+    for (int count = in.readInt(); count > 0; count--) {
+      consumers.put(in.readUTF(), in.readLong());
+    }
+  }
+
+  byte[] encode() {
+    return Fields.write(
+        out -> {
+          out.writeByte(FORMAT);
+          out.writeLong(timeOfDay);
+          out.writeLong(evictedUpTo);
+          out.writeInt(callers);
+          out.writeLong(firstEvent);
+          out.writeLong(lastEvent);
+          out.writeLong(feedBytes);
+          out.writeBoolean(feedIsFull);
+          out.writeLong(timers);
+          out.writeLong(timerBytes);
+          out.writeLong(failedTimers);
+          out.writeInt(consumers.size());
+          for (Map.Entry<String, Long> consumer : consumers.entrySet()) {
+            out.writeUTF(consumer.getKey());
+            out.writeLong(consumer.getValue());
+          }
+        });
+  }
+
+  /// What subscribers, consumers and metrics need to know.
+  public ServiceSummary summary() {
+    return new ServiceSummary(
+        firstEvent,
+        lastEvent,
+        feedBytes,
+        feedIsFull,
+        Collections.unmodifiableMap(new TreeMap<>(consumers)),
+        timers,
+        timerBytes,
+        failedTimers,
+        Long.MAX_VALUE,
+        callers);
+  }
+}

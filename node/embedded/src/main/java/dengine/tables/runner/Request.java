@@ -1,0 +1,12 @@
+package dengine.tables.runner;
+
+import dengine.machine.session.Envelope;
+import java.util.function.Consumer;
+
+/// One attempt of a command, on its way to the runner.
+///
+/// @param ticket the same for all attempts
+/// @param payload a command as JSON, or a `ServiceEntry` about a consumer
+/// @param deadline by the monotonic clock of the runner's node
+/// @param replyTo gets exactly one reply, and must not block
+public record Request(Envelope ticket, byte[] payload, long deadline, Consumer<Reply> replyTo) {}

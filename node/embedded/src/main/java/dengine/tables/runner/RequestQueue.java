@@ -1,0 +1,76 @@
+package dengine.tables.runner;
+
+import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// The requests that wait for a runner. It rejects those that could not run before their deadline.
+/// Any thread adds, and the runner takes.
+final class RequestQueue {
+
+  private static final int MAX_REQUESTS = 1 << 16;
+  private static final long MAX_BYTES = 64 << 20;
+
+  /// The rate is only measured while requests have been waiting for this long without a break.
+  private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final ArrayDeque<Request> requests = new ArrayDeque<>();
+  private long bytes;
+  private boolean closed;
+  private long windowStart;
+
+  /// The requests taken in the current window; 0 if there is no window.
+  private long taken;
+
+  private long nanosPerRequest;
+
+  /// Returns the reply for a request that is not added; otherwise null.
+  synchronized @Nullable Reply add(Request request, long now) {
+    if (closed) {
+      return Reply.NOT_RUN;
+    }
+    int waiting = requests.size();
+    long backlog = waiting * nanosPerRequest;
+    if (waiting >= MAX_REQUESTS || bytes > MAX_BYTES || backlog > request.deadline() - now) {
+      return new Reply.Rejected(
+          Reply.Reason.OVERLOAD,
+          "the service is overloaded: its backlog is %d commands with %d bytes"
+              .formatted(waiting, bytes));
+    }
+    requests.add(request);
+    bytes += request.payload().length;
+    return null;
+  }
+
+  synchronized @Nullable Request poll(long now) {
+    Request next = requests.poll();
+    bytes -= next == null ? 0 : next.payload().length;
+    if (requests.isEmpty()) {
+      forgetRate();
+    } else if (taken == 0) {
+      windowStart = now;
+      taken = 1;
+    } else if (now - windowStart < WINDOW_NANOS) {
+      taken++;
+    } else {
+      nanosPerRequest = (now - windowStart) / taken;
+      taken = 0;
+    }
+    return next;
+  }
+
+  /// The runner has been held up by something that says nothing about the next requests.
+  synchronized void forgetRate() {
+    taken = 0;
+    nanosPerRequest = 0;
+  }
+
+  synchronized boolean isEmpty() {
+    return requests.isEmpty();
+  }
+
+  /// Rejects all later requests.
+  synchronized void close() {
+    closed = true;
+  }
+}

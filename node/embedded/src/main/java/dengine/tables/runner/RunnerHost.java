@@ -1,0 +1,36 @@
+package dengine.tables.runner;
+
+import dengine.engine.Completion;
+import dengine.engine.spi.Capacity;
+import dengine.kv.rows.RowView;
+import java.util.OptionalLong;
+
+/// What a [Runner] needs from its node. A unit test implements it without one. Thread-safe.
+public interface RunnerHost {
+
+  /// The term in which the node leads a cluster that supports tables; otherwise 0.
+  long leadingTerm();
+
+  /// Appends a `RowBatch` to the log.
+  ///
+  /// @param completion gets the result once the node's store has applied the entry
+  void propose(byte[] command, Completion completion);
+
+  /// Opens a view of the node's store.
+  RowView rows();
+
+  /// An index that the node has applied.
+  long appliedIndex();
+
+  /// The size and the quota of the node's store.
+  Capacity capacity();
+
+  /// By how many bytes the state may grow until the first voter is full.
+  long freeBytes();
+
+  /// The time that the wall clocks of a majority have reached; empty if it is not known.
+  OptionalLong timeOfDay();
+
+  /// Stops the node, because its store has failed.
+  void stop(Throwable cause);
+}

@@ -1,0 +1,56 @@
+package dengine.tables.runner;
+
+import dengine.api.service.CommandRejectedException;
+import dengine.engine.spi.Clock;
+import dengine.engine.spi.Execution;
+import dengine.engine.spi.StorageException;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceMonitor;
+import dengine.machine.service.ServiceTypes;
+import dengine.tables.guard.Overrun;
+import dengine.tables.guard.Watchdog;
+
+/// What the parts of one service on one node share.
+///
+/// @param capacities only tests use others than the standard ones
+public record RunnerParts<S, E>(
+    Definition<S, E> service,
+    RunnerHost host,
+    ServiceMonitor monitor,
+    Watchdog watchdog,
+    Execution execution,
+    Clock clock,
+    ServiceMachine.Capacities capacities) {
+
+  /// The outcome of a request whose handler has thrown or was abandoned. Logs it if it is a bug.
+  ///
+  /// @param event its name in the log
+  public Outcome outcomeOf(String event, String request, Throwable thrown) {
+    if (thrown instanceof CommandRejectedException rejection) {
+      return ServiceTypes.rejected(rejection);
+    }
+    report(event, "request=" + request, thrown);
+    return thrown instanceof Overrun
+        ? new Outcome.Failed(String.valueOf(thrown.getMessage()), thrown)
+        : ServiceTypes.failed(request, thrown);
+  }
+
+  /// Logs what a handler has thrown. That calls its methods, which may throw too.
+  void report(String event, String fields, Throwable thrown) {
+    try {
+      service.types().log.report(event, () -> fields, thrown);
+    } catch (RuntimeException | StackOverflowError unprintable) {
+      var substitute = new IllegalStateException("cannot print a " + thrown.getClass().getName());
+      service.types().log.report(event, () -> fields, substitute);
+    }
+  }
+
+  /// Stops the node if its store has failed. The store reports corruption itself, and the node may
+  /// repair it.
+  public void stopIfStoreFailed(Throwable failure) {
+    if (failure instanceof StorageException && !(failure instanceof StorageException.Corrupt)) {
+      host.stop(failure);
+    }
+  }
+}

@@ -1,0 +1,180 @@
+package dengine.tables.schema;
+
+import dengine.json.SchemaPaths;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/// Compares the types of a release with the stored [Schema].
+///
+/// A release that lacks something is either an *earlier* one, to which the application was rolled
+/// back, or a new one whose author has forgotten a declaration. It counts as earlier if it adds
+/// nothing, and everything that it lacks was added after what it has.
+public final class Compatibility {
+
+  private static final String SEPARATORS = "#.<[{=";
+  private static final List<String> INTEGERS = List.of("byte", "short", "int", "long");
+  private static final int MAX_REPORTED = 5;
+
+  private final StateType<?> release;
+  private final SortedMap<String, SchemaPaths.Part> own;
+
+  /// The stored elements that the release cannot read, and has not declared as removed.
+  private final List<Schema.Element> missing;
+
+  private final boolean isEarlier;
+
+  public Compatibility(StateType<?> release, Schema stored) {
+    this.release = release;
+    this.own = release.paths();
+    this.missing = stored.elements().stream().filter(element -> !covers(element)).toList();
+    Map<String, Integer> generations = new HashMap<>();
+    for (Schema.Element element : stored.elements()) {
+      SchemaPaths.Part part = own.get(element.path());
+      if (part != null && part.type().equals(element.type())) {
+        generations.put(element.path(), element.generation());
+      }
+    }
+    int newest = generations.values().stream().max(Integer::compare).orElse(1);
+    this.isEarlier =
+        stored.with(release).generation() == stored.generation()
+            && missing.stream()
+                .allMatch(
+                    element ->
+                        element.generation() >= newest
+                            && element.generation()
+                                > generations.getOrDefault(nearestOwn(element.path()), 1));
+  }
+
+  /// Whether rows may have components that this release does not know.
+  public boolean lacksAnything() {
+    return !missing.isEmpty();
+  }
+
+  /// Why the release must not run commands; empty if it may.
+  public Optional<String> obstacleToCommands() {
+    return isEarlier ? Optional.empty() : describe(missing);
+  }
+
+  /// Why the release must not start; empty if it may. An earlier release that is already running
+  /// when the rows get a new type continues, because it may still be needed for a quorum.
+  public Optional<String> obstacleToStart() {
+    return isEarlier
+        ? describe(missing.stream().filter(element -> isConverted(element.path())).toList())
+        : describe(missing);
+  }
+
+  private boolean covers(Schema.Element stored) {
+    SchemaPaths.Part part = own.get(nearestOwn(stored.path()));
+    return part != null
+        && (part.type().equals(SchemaPaths.REMOVED)
+            || (own.containsKey(stored.path()) && reads(part.type(), stored.type())));
+  }
+
+  /// The longest of this release's paths that is this one, or leads to it; empty if there is none.
+  private String nearestOwn(String path) {
+    for (int end = path.length(); end > 0; end--) {
+      if ((end == path.length() || SEPARATORS.indexOf(path.charAt(end)) >= 0)
+          && own.containsKey(path.substring(0, end))) {
+        return path.substring(0, end);
+      }
+    }
+    return "";
+  }
+
+  /// Whether every value of the stored type is also one of the other: an integer may become wider,
+  /// and a primitive may become nullable.
+  private static boolean reads(String type, String stored) {
+    boolean losesNull = isPrimitive(type) && !isPrimitive(stored);
+    int storedWidth = INTEGERS.indexOf(primitive(stored));
+    return !losesNull
+        && (primitive(type).equals(primitive(stored))
+            || (storedWidth >= 0 && INTEGERS.indexOf(primitive(type)) > storedWidth));
+  }
+
+  private static boolean isPrimitive(String type) {
+    return type.equals(primitive(type));
+  }
+
+  private static String primitive(String type) {
+    return switch (type) {
+      case "Integer" -> "int";
+      case "Character" -> "char";
+      case "Byte", "Short", "Long", "Float", "Double", "Boolean" -> type.toLowerCase(Locale.ROOT);
+      default -> type;
+    };
+  }
+
+  /// Whether a path belongs to a type of rows that this release does not have at all.
+  private boolean isConverted(String path) {
+    String nearest = nearestOwn(path);
+    return !nearest.isEmpty() && path.startsWith("#", nearest.length()) && !isKey(path);
+  }
+
+  private static boolean isKey(String path) {
+    return path.contains("#key");
+  }
+
+  private Optional<String> describe(List<Schema.Element> elements) {
+    List<String> advice =
+        elements.stream()
+            .filter(element -> !isInsideChanged(element, elements))
+            .map(this::advice)
+            .distinct()
+            .limit(MAX_REPORTED)
+            .toList();
+    return advice.isEmpty() ? Optional.empty() : Optional.of(String.join(" ", advice));
+  }
+
+  /// Whether the advice for another element covers this one.
+  private boolean isInsideChanged(Schema.Element element, List<Schema.Element> all) {
+    String nearest = nearestOwn(element.path());
+    return !nearest.equals(element.path())
+        && all.stream().anyMatch(other -> other.path().equals(nearest));
+  }
+
+  private String advice(Schema.Element element) {
+    String path = element.path();
+    String stored = path.split("#", 2)[0];
+    String table =
+        release.tables().stream()
+            .filter(type -> type.storedName().equals(stored))
+            .map(TableType::name)
+            .findFirst()
+            .orElse(null);
+    if (table == null) {
+      return lacks(release.type(), "table", stored);
+    }
+    String nearest = nearestOwn(path);
+    SchemaPaths.Part part = Objects.requireNonNull(own.get(nearest));
+    Class<?> owner = part.owner();
+    if (isConverted(path)) {
+      return "A later release has converted the rows of \"%s\": run that release, or keep its"
+              .formatted(table)
+          + " declaration with Service.converted.";
+    }
+    if (!nearest.equals(path) && owner != null) {
+      String kind = owner.isEnum() ? "constant" : owner.isInterface() ? "variant" : "component";
+      return lacks(owner, kind, path.substring(nearest.length() + 1).split("[#.<>\\[{=]", 2)[0]);
+    }
+    if (isKey(path) || path.equals(stored)) {
+      return ("The key of \"%s\" is stored as %s, and is now %s. A key cannot change: add a new"
+              + " table, and move the rows with a command.")
+          .formatted(table, element.type(), part.type());
+    }
+    return ("%s is stored as %s, and is now %s: keep a copy of the old row type, and declare"
+            + " .converted(\"%s\", OldRow.class, old -> newRow).")
+        .formatted(
+            table + path.replaceFirst("^[^#]*#\\d+", ""), element.type(), part.type(), table);
+  }
+
+  private static String lacks(Class<?> owner, String kind, String name) {
+    return ("%1$s lacks the stored %2$s \"%3$s\": declare .renamed(%1$s.class, \"%3$s\","
+            + " \"newName\") or .removed(%1$s.class, \"%3$s\").")
+        .formatted(owner.getSimpleName(), kind, name);
+  }
+}

@@ -1,0 +1,291 @@
+package dengine.tables.schema;
+
+import dengine.json.Components;
+import dengine.json.SchemaPaths;
+import dengine.json.StoredNames;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Type;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.StringJoiner;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Encodes the keys of a table so that their bytes have the order of the keys. Thread-safe.
+///
+/// | type | bytes |
+/// |---|---|
+/// | an integer | 8, with the sign bit inverted |
+/// | `Instant` | the second as an integer, and 4 for the nanosecond |
+/// | `UUID` | 16 |
+/// | a string, or an enum's name | UTF-8 with `00 ff` for each zero, and then `00 00` |
+/// | a record | its components, in order |
+public final class KeyFormat {
+
+  /// The longest encoded key.
+  public static final int MAX_BYTES = 1024;
+
+  private static final int MAX_DEPTH = 8;
+
+  /// @param layout describes the bytes; keys of another layout are unreadable
+  /// @param parts the formats of a record's components; otherwise empty
+  private record Part(
+      Class<?> type,
+      String layout,
+      List<Part> parts,
+      BiConsumer<Object, ByteArrayOutputStream> writer,
+      Function<ByteBuffer, Object> reader) {
+
+    void write(@Nullable Object value, ByteArrayOutputStream out) {
+      boolean isInteger = value instanceof Long || value instanceof Integer;
+      if (!type.isInstance(value) && !(type == Long.class && isInteger)) {
+        throw new IllegalArgumentException(
+            "a key needs a %s, but has %s"
+                .formatted(
+                    type.getSimpleName(),
+                    value == null ? "null" : "a " + value.getClass().getSimpleName()));
+      }
+      writer.accept(value, out);
+    }
+  }
+
+  private final StoredNames names;
+  private final Part root;
+
+  /// Adds the key's description to `paths`.
+  ///
+  /// @throws IllegalArgumentException if the type cannot be a key
+  KeyFormat(Type type, StoredNames names, String path, SchemaPaths paths) {
+    this.names = names;
+    this.root = part(type, path + ".", paths, 0);
+    paths.add(path, root.layout, null);
+  }
+
+  private Part part(Type type, String path, SchemaPaths paths, int depth) {
+    Class<?> raw = MethodType.methodType(Components.raw(type)).wrap().returnType();
+    if (raw.isEnum()) {
+      return ofEnum(raw, path, paths);
+    }
+    if (Components.has(raw) && depth < MAX_DEPTH) {
+      return ofRecord(type, path, paths, depth);
+    }
+    paths.add(path, raw.getSimpleName(), null);
+    if (raw == String.class) {
+      return scalar(raw, "string", (key, out) -> writeString((String) key, out), KeyFormat::string);
+    }
+    if (raw == UUID.class) {
+      return scalar(raw, "UUID", KeyFormat::writeUuid, in -> new UUID(in.getLong(), in.getLong()));
+    }
+    if (raw == Instant.class) {
+      return scalar(
+          raw,
+          "Instant",
+          KeyFormat::writeInstant,
+          in -> Instant.ofEpochSecond(integer(in), in.getInt()));
+    }
+    return ofInteger(raw);
+  }
+
+  private static Part scalar(
+      Class<?> type,
+      String layout,
+      BiConsumer<Object, ByteArrayOutputStream> writer,
+      Function<ByteBuffer, Object> reader) {
+    return new Part(type, layout, List.of(), writer, reader);
+  }
+
+  private static Part ofInteger(Class<?> type) {
+    Function<BigInteger, Object> narrow;
+    if (type == Long.class) {
+      narrow = BigInteger::longValueExact;
+    } else if (type == Integer.class) {
+      narrow = BigInteger::intValueExact;
+    } else if (type == Short.class) {
+      narrow = BigInteger::shortValueExact;
+    } else if (type == Byte.class) {
+      narrow = BigInteger::byteValueExact;
+    } else {
+      throw new IllegalArgumentException(
+          "%s cannot be in a key; use strings, integers, UUID, Instant, enums or records of these"
+              .formatted(type.getName()));
+    }
+    return scalar(
+        type,
+        "integer",
+        (key, out) -> writeLong(((Number) key).longValue() ^ Long.MIN_VALUE, Long.BYTES, out),
+        in -> narrow.apply(BigInteger.valueOf(integer(in))));
+  }
+
+  private Part ofEnum(Class<?> type, String path, SchemaPaths paths) {
+    Map<Object, String> stored = new HashMap<>();
+    Map<String, Object> constants = new HashMap<>();
+    paths.add(path, "enum", type);
+    for (Object constant : type.getEnumConstants()) {
+      String name = names.of(type, ((Enum<?>) constant).name());
+      stored.put(constant, name);
+      constants.put(name, constant);
+      paths.add(path + "=" + name, "constant", null);
+    }
+    names.removed(type).forEach(name -> paths.add(path + "=" + name, SchemaPaths.REMOVED, null));
+    return scalar(
+        type,
+        "enum",
+        (key, out) -> writeString(Objects.requireNonNull(stored.get(key)), out),
+        in -> {
+          String name = string(in);
+          return Objects.requireNonNull(
+              constants.get(name), () -> type.getSimpleName() + " has no constant " + name);
+        });
+  }
+
+  private Part ofRecord(Type type, String path, SchemaPaths paths, int depth) {
+    Class<?> raw = Components.raw(type);
+    Components components = new Components(type);
+    List<Part> parts = new ArrayList<>();
+    StringJoiner layout = new StringJoiner(", ", "(", ")");
+    paths.add(path, "record", raw);
+    for (int i = 0; i < components.names().size(); i++) {
+      String name = names.of(raw, components.names().get(i));
+      parts.add(part(components.types().get(i), path + "." + name, paths, depth + 1));
+      layout.add(parts.getLast().layout + " " + name);
+    }
+    return new Part(
+        raw,
+        layout.toString(),
+        parts,
+        (key, out) -> {
+          @Nullable Object[] values = unchecked(() -> components.get(key));
+          for (int i = 0; i < values.length; i++) {
+            parts.get(i).write(values[i], out);
+          }
+        },
+        in -> {
+          Object[] values = new Object[parts.size()];
+          Arrays.setAll(values, i -> parts.get(i).reader.apply(in));
+          return unchecked(() -> components.create(values));
+        });
+  }
+
+  private interface Access<T> {
+    T get() throws IOException;
+  }
+
+  private static <T> T unchecked(Access<T> access) {
+    try {
+      return access.get();
+    } catch (IOException failure) {
+      throw new IllegalArgumentException("invalid key: " + failure.getMessage(), failure);
+    }
+  }
+
+  /// Appends a key to a prefix.
+  ///
+  /// @throws IllegalArgumentException if it is invalid or too long
+  public byte[] encode(byte[] prefix, Object key) {
+    ByteArrayOutputStream out = begin(prefix);
+    root.write(key, out);
+    return finish(prefix, out);
+  }
+
+  /// Appends the first components of a record to a prefix.
+  public byte[] encodeLeading(byte[] prefix, Object[] components) {
+    if (components.length > root.parts.size()) {
+      throw new IllegalArgumentException(
+          root.parts.isEmpty()
+              ? "rowsWith needs a key that is a record; use rows().from(...).before(...) instead"
+              : "rowsWith got %d values, but the key is %s"
+                  .formatted(components.length, root.layout));
+    }
+    ByteArrayOutputStream out = begin(prefix);
+    for (int i = 0; i < components.length; i++) {
+      root.parts.get(i).write(components[i], out);
+    }
+    return finish(prefix, out);
+  }
+
+  private static ByteArrayOutputStream begin(byte[] prefix) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream(prefix.length + 32);
+    out.writeBytes(prefix);
+    return out;
+  }
+
+  private static byte[] finish(byte[] prefix, ByteArrayOutputStream out) {
+    if (out.size() - prefix.length > MAX_BYTES) {
+      throw new IllegalArgumentException(
+          "the key has %d bytes, permitted: %d".formatted(out.size() - prefix.length, MAX_BYTES));
+    }
+    return out.toByteArray();
+  }
+
+  /// Decodes the key that fills an array from an offset on.
+  public Object decode(byte[] bytes, int from) {
+    return root.reader.apply(ByteBuffer.wrap(bytes).position(from));
+  }
+
+  /// Encodes a string in UTF-8.
+  ///
+  /// @throws IllegalArgumentException if that would make it equal to another one
+  public static byte[] utf8(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSurrogate(text.charAt(i)) && text.codePointAt(i++) <= Character.MAX_VALUE) {
+        throw new IllegalArgumentException(
+            "a key or an id has an unpaired surrogate, which UTF-8 cannot encode");
+      }
+    }
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static void writeString(String text, ByteArrayOutputStream out) {
+    byte[] bytes = utf8(text);
+    int written = 0;
+    for (int i = 0; i < bytes.length; i++) {
+      if (bytes[i] == 0) {
+        out.write(bytes, written, i + 1 - written);
+        out.write(0xff);
+        written = i + 1;
+      }
+    }
+    out.write(bytes, written, bytes.length - written);
+    writeLong(0, Short.BYTES, out);
+  }
+
+  private static String string(ByteBuffer in) {
+    ByteArrayOutputStream text = new ByteArrayOutputStream();
+    for (byte next = in.get(); next != 0 || in.get() != 0; next = in.get()) {
+      text.write(next);
+    }
+    return text.toString(StandardCharsets.UTF_8);
+  }
+
+  private static void writeUuid(Object key, ByteArrayOutputStream out) {
+    writeLong(((UUID) key).getMostSignificantBits(), Long.BYTES, out);
+    writeLong(((UUID) key).getLeastSignificantBits(), Long.BYTES, out);
+  }
+
+  private static void writeInstant(Object key, ByteArrayOutputStream out) {
+    Instant time = (Instant) key;
+    writeLong(time.getEpochSecond() ^ Long.MIN_VALUE, Long.BYTES, out);
+    writeLong(time.getNano(), Integer.BYTES, out);
+  }
+
+  /// Writes the lowest bytes of a number.
+  private static void writeLong(long value, int bytes, ByteArrayOutputStream out) {
+    out.write(ByteBuffer.allocate(Long.BYTES).putLong(value).array(), Long.BYTES - bytes, bytes);
+  }
+
+  private static long integer(ByteBuffer in) {
+    return in.getLong() ^ Long.MIN_VALUE;
+  }
+}

@@ -1,0 +1,108 @@
+package dengine.tables.schema;
+
+import dengine.json.Components;
+import dengine.json.RowJson;
+import dengine.json.SchemaPaths;
+import dengine.json.StoredNames;
+import dengine.json.UnknownComponents;
+import dengine.machine.definition.TableParts;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Encodes the rows of a table as `conversions:1 json`. The first byte counts the conversions that
+/// the writing release has declared, and so names the type of the JSON. Thread-safe.
+public final class RowFormat {
+
+  private static final int MAX_BYTES = 1 << 20;
+  private static final int MAX_CONVERSIONS = 100;
+
+  private final String table;
+  private final Class<?> current;
+  private final List<TableParts.Conversion> conversions;
+
+  /// One for each conversion, and then the current one.
+  private final List<RowJson> formats = new ArrayList<>();
+
+  RowFormat(String table, Type type, List<TableParts.Conversion> conversions, StoredNames names) {
+    if (conversions.size() > MAX_CONVERSIONS) {
+      throw new IllegalArgumentException("more than " + MAX_CONVERSIONS + " conversions");
+    }
+    this.table = table;
+    this.current = Components.raw(type);
+    this.conversions = conversions;
+    if (current == Optional.class || current == Void.class) {
+      throw new IllegalArgumentException(
+          "a row cannot be of the type %s; for a set of keys, use Boolean"
+              .formatted(current.getSimpleName()));
+    }
+    conversions.forEach(conversion -> formats.add(new RowJson(conversion.oldRow(), names)));
+    formats.add(new RowJson(type, names));
+  }
+
+  void describe(String path, SchemaPaths paths) {
+    for (int i = 0; i < formats.size(); i++) {
+      formats.get(i).describe(path + "#" + i, paths);
+    }
+  }
+
+  /// See [RowJson#encode].
+  ///
+  /// @throws IllegalArgumentException if the row is invalid or too large
+  public byte[] encode(
+      Object row, @Nullable UnknownComponents unknown, @Nullable Object predecessor) {
+    byte[] json;
+    try {
+      json = formats.getLast().encode(Objects.requireNonNull(row, "row"), unknown, predecessor);
+    } catch (IOException failure) {
+      throw new IllegalArgumentException(
+          "a row of \"%s\" cannot be encoded: %s".formatted(table, failure.getMessage()), failure);
+    }
+    if (json.length > MAX_BYTES) {
+      throw new IllegalArgumentException(
+          "a row of \"%s\" has %d bytes as JSON, permitted: %d; split it into several rows"
+              .formatted(table, json.length, MAX_BYTES));
+    }
+    byte[] stored = new byte[1 + json.length];
+    stored[0] = (byte) conversions.size();
+    System.arraycopy(json, 0, stored, 1, json.length);
+    return stored;
+  }
+
+  /// Decodes a row, and converts it to the current type. See [RowJson#decode].
+  ///
+  /// @throws IllegalStateException if this release cannot read it
+  public Object decode(byte[] stored, @Nullable UnknownComponents unknown, boolean replaced) {
+    int format = stored[0];
+    if (format < 0 || format > conversions.size()) {
+      throw new IllegalStateException(
+          "a later release has converted this row of \"%s\"; upgrade this node".formatted(table));
+    }
+    Object row;
+    try {
+      row = formats.get(format).decode(stored, 1, unknown, replaced);
+    } catch (IOException failure) {
+      throw new IllegalStateException(
+          "a row of \"%s\" cannot be read: %s".formatted(table, failure.getMessage()), failure);
+    }
+    for (int i = format; i < conversions.size(); i++) {
+      row = convert(i, row);
+    }
+    return row;
+  }
+
+  private Object convert(int index, Object row) {
+    Class<?> next = index + 1 < conversions.size() ? conversions.get(index + 1).oldRow() : current;
+    Object converted = conversions.get(index).function().apply(row);
+    if (!next.isInstance(converted)) {
+      throw new IllegalStateException(
+          "the conversion of \"%s\" from %s must return a %s"
+              .formatted(table, row.getClass().getSimpleName(), next.getSimpleName()));
+    }
+    return converted;
+  }
+}

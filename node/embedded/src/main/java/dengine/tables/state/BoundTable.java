@@ -1,0 +1,80 @@
+package dengine.tables.state;
+
+import dengine.api.service.CommandRejectedException;
+import dengine.machine.Rows;
+import dengine.machine.Table;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/// A [Table] for one call.
+final class BoundTable<K, V> implements Table<K, V> {
+
+  private final TableKeys table;
+  private final RowAccess<V> access;
+
+  BoundTable(TableKeys table, CallRows rows) {
+    this.table = table;
+    this.access = new RowAccess<>(table, rows);
+  }
+
+  @Override
+  public Optional<V> get(K key) {
+    return access.get(table.key(key));
+  }
+
+  @Override
+  public boolean contains(K key) {
+    return access.rows().get(table.key(key)) != null;
+  }
+
+  @Override
+  public void put(K key, V row) {
+    access.put(table.key(key), row);
+  }
+
+  @Override
+  public V update(K key, UnaryOperator<V> change) {
+    return access.update(
+        table.key(key),
+        () -> {
+          throw new CommandRejectedException(
+              "%s has no row with the key %s".formatted(table.type().name(), key));
+        },
+        change);
+  }
+
+  @Override
+  public V update(K key, V initial, UnaryOperator<V> change) {
+    return access.update(table.key(key), () -> initial, change);
+  }
+
+  @Override
+  public boolean remove(K key) {
+    return access.remove(table.key(key));
+  }
+
+  @Override
+  public long size() {
+    return access.rows().size(Objects.requireNonNull(table.sizeKey()));
+  }
+
+  @Override
+  public Rows<K, V> rows() {
+    return withPrefix(table.prefix());
+  }
+
+  @Override
+  public Rows<K, V> rowsWith(Object... leadingComponents) {
+    return withPrefix(table.keys().encodeLeading(table.prefix(), leadingComponents));
+  }
+
+  private Rows<K, V> withPrefix(byte[] prefix) {
+    return new RowRange<>(access, prefix, Keys.endOf(prefix), false);
+  }
+
+  @Override
+  public String toString() {
+    return "the table " + table.type().name();
+  }
+}

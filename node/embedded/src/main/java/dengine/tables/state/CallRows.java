@@ -1,0 +1,178 @@
+package dengine.tables.state;
+
+import dengine.json.UnknownComponents;
+import dengine.kv.rows.RowBatch.Write;
+import java.nio.ByteBuffer;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// The rows as one command, timer or query sees them, and its private writes.
+///
+/// The monitor makes [#end] wait for a read in progress. Afterwards, a thread that was abandoned in
+/// the application's code can no longer touch what lies below. That code never runs under it.
+public final class CallRows {
+
+  /// The most rows that one command may write or delete.
+  public static final int MAX_WRITES = 100_000;
+
+  /// The most bytes that one command may add to a log entry, with its events, timers and result.
+  /// The rest of the 4 MiB that peers accept is left for the commands before it in its batch.
+  public static final int MAX_BYTES = 3 << 20;
+
+  /// What a row takes in the store besides its key and its value, roughly.
+  private static final int ROW_BYTES = 100;
+
+  private final Layer layer;
+  private final boolean isQuery;
+  private final @Nullable UnknownComponents unknown;
+
+  /// The changes of the tables' sizes, by the keys of the sizes.
+  private final TreeMap<byte[], Long> sizes = new TreeMap<>(Keys.ORDER);
+
+  private long bytes;
+  private long growth;
+  private long changes;
+  private boolean ended;
+  private @Nullable Throwable failure;
+
+  private CallRows(RowReader below, boolean isQuery, boolean keepsUnknown) {
+    this.layer = new Layer(below, false);
+    this.isQuery = isQuery;
+    this.unknown = keepsUnknown ? new UnknownComponents() : null;
+  }
+
+  /// The rows of a command or a timer.
+  ///
+  /// @param keepsUnknown whether rows may have components that this release does not know
+  public static CallRows ofCommand(RowReader below, boolean keepsUnknown) {
+    return new CallRows(below, false, keepsUnknown);
+  }
+
+  public static CallRows ofQuery(RowReader below) {
+    return new CallRows(below, true, false);
+  }
+
+  /// By how much a store grows if a key's value is replaced; null stands for no row.
+  public static long growth(byte[] key, byte @Nullable [] old, byte @Nullable [] value) {
+    return size(key, value) - size(key, old);
+  }
+
+  private static long size(byte[] key, byte @Nullable [] value) {
+    return value == null ? 0 : (long) ROW_BYTES + key.length + value.length;
+  }
+
+  @Nullable UnknownComponents unknown() {
+    return unknown;
+  }
+
+  /// The value of a row; null if it does not exist.
+  public synchronized byte @Nullable [] get(byte[] key) {
+    requireOpen();
+    try {
+      return layer.get(key);
+    } catch (RuntimeException | Error thrown) {
+      failure = thrown;
+      throw thrown;
+    }
+  }
+
+  synchronized @Nullable Write next(byte[] from, byte[] to, boolean descending, boolean starts) {
+    requireOpen();
+    try {
+      return layer.next(from, to, descending, starts);
+    } catch (RuntimeException | Error thrown) {
+      failure = thrown;
+      throw thrown;
+    }
+  }
+
+  /// Counts the writes, so that a caller can tell whether a value that it has read is current.
+  synchronized long changes() {
+    return changes;
+  }
+
+  /// Replaces or deletes a row.
+  ///
+  /// @param old its current value
+  /// @param sizeKey null for a cell
+  synchronized void write(
+      byte[] key, byte @Nullable [] old, byte @Nullable [] value, byte @Nullable [] sizeKey) {
+    requireWritable();
+    Write write = new Write(key, value);
+    if (layer.writes().size() >= MAX_WRITES || bytes + write.bytes() > MAX_BYTES) {
+      throw new IllegalStateException(
+          "one command may write or delete %d rows with %d bytes; split the command"
+              .formatted(MAX_WRITES, MAX_BYTES));
+    }
+    try {
+      Write replaced = layer.put(write);
+      bytes += write.bytes() - (replaced == null ? 0 : replaced.bytes());
+      growth += growth(key, old, value);
+      changes++;
+      if (sizeKey != null && (old == null) != (value == null)) {
+        sizes.merge(sizeKey, old == null ? 1L : -1L, Long::sum);
+      }
+    } catch (Error thrown) {
+      failure = thrown;
+      throw thrown;
+    }
+  }
+
+  synchronized long size(byte[] sizeKey) {
+    return number(get(sizeKey)) + sizes.getOrDefault(sizeKey, 0L);
+  }
+
+  private static long number(byte @Nullable [] stored) {
+    return stored == null ? 0 : ByteBuffer.wrap(stored).getLong();
+  }
+
+  synchronized void requireWritable() {
+    requireOpen();
+    if (isQuery) {
+      throw new IllegalStateException("a query cannot change a table; use a command");
+    }
+  }
+
+  private void requireOpen() {
+    if (ended) {
+      throw new IllegalStateException(
+          "a table is valid only during the command, timer or query that received it");
+    }
+    if (failure != null) {
+      throw new IllegalStateException("an earlier access to a table has failed", failure);
+    }
+  }
+
+  /// Rejects all further access by the application.
+  public synchronized void end() {
+    ended = true;
+  }
+
+  /// What an access has thrown, even if the application has caught it; or null. An exception comes
+  /// from the store. An error, such as a stack overflow, leaves the writes incomplete.
+  public synchronized @Nullable Throwable failure() {
+    return failure;
+  }
+
+  /// See [UnknownComponents#requireNoneLost].
+  public void requireNothingLost() {
+    if (unknown != null) {
+      unknown.requireNoneLost();
+    }
+  }
+
+  /// By how much the writes enlarge the store.
+  public synchronized long growth() {
+    return growth;
+  }
+
+  /// Adds the new sizes of the tables to the writes, and returns them. Call this once, at the end.
+  public synchronized Layer finish() {
+    sizes.forEach(
+        (key, change) -> {
+          long size = number(layer.get(key)) + change;
+          layer.put(new Write(key, ByteBuffer.allocate(Long.BYTES).putLong(size).array()));
+        });
+    return layer;
+  }
+}

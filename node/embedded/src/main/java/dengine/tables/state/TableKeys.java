@@ -1,0 +1,29 @@
+package dengine.tables.state;
+
+import dengine.tables.schema.KeyFormat;
+import dengine.tables.schema.TableType;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// A table with the keys under which it is stored.
+///
+/// @param prefix of the keys of its rows
+/// @param sizeKey null for a cell
+record TableKeys(TableType type, byte[] prefix, byte @Nullable [] sizeKey) {
+
+  static TableKeys of(TableType type) {
+    byte[] name = KeyFormat.utf8(type.storedName());
+    return new TableKeys(
+        type,
+        Keys.after(Keys.concat(Keys.of(Keys.ROW), name)),
+        type.keys() == null ? null : Keys.concat(Keys.of(Keys.SIZE), name));
+  }
+
+  KeyFormat keys() {
+    return Objects.requireNonNull(type.keys());
+  }
+
+  byte[] key(Object key) {
+    return keys().encode(prefix, key);
+  }
+}

@@ -1,0 +1,164 @@
+package dengine.tables;
+
+import static dengine.tables.TablesCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dengine.api.service.Command;
+import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EmbeddedService;
+import dengine.embedded.EngineMetrics;
+import dengine.embedded.ServiceReplica;
+import dengine.engine.spi.Clock;
+import dengine.fixtures.TestPorts;
+import dengine.machine.Service;
+import dengine.server.config.ServerConfig;
+import dengine.tables.Bank.Receipt;
+import dengine.tables.Bank.Remind;
+import dengine.tables.Bank.RemindAt;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The timers of a transactional service, and the time of day of both kinds.
+final class TimersTest {
+
+  private static final Duration YEAR = Duration.ofDays(365);
+
+  @TempDir Path directory;
+
+  private record AheadClock(AtomicLong millis) implements Clock {
+    @Override
+    public long nanoTime() {
+      return System.nanoTime();
+    }
+
+    @Override
+    public long wallMillis() {
+      return System.currentTimeMillis() + millis.get();
+    }
+  }
+
+  private static void awaitFired(EmbeddedService<Bank, Receipt> bank, long count) {
+    await().atMost(PATIENCE).until(() -> bank.read(Bank::fired) == count);
+  }
+
+  private static double gauge(EmbeddedEngine node, String name) {
+    var registry = new SimpleMeterRegistry();
+    new EngineMetrics(node).bindTo(registry);
+    return registry.get(name).tag("service", "bank").gauge().value();
+  }
+
+  @Test
+  void aTimerFiresOnceAndReplacesTheOneWithItsId() {
+    try (var cluster = new TablesCluster(directory, 1).startAll(Bank.SERVICE)) {
+      var bank = cluster.node(1).service(Bank.SERVICE);
+
+      bank.submit(new Remind("replaced", YEAR));
+      bank.submit(new Remind("replaced", Duration.ofMillis(20)));
+      Instant now = bank.submit(new Remind("pending", YEAR));
+      bank.submit(new RemindAt("soon", now.plusMillis(50)));
+
+      awaitFired(bank, 2);
+      await().until(() -> gauge(cluster.node(1), "dengine.service.timers") == 1);
+    }
+  }
+
+  @Test
+  void aTimerThatFailsOrIsUnknownIsKeptUntilAFixedReleaseRunsIt() {
+    var broken =
+        Bank.withReminder(
+            (bank, reminder, context) -> {
+              bank.count(reminder, context);
+              throw new IllegalStateException("a bug");
+            });
+    var withoutTimers = Service.transactional("bank", Bank.class, Receipt.class);
+    try (var cluster = new TablesCluster(directory, 1).startAll(broken)) {
+      cluster.node(1).service(broken).submit(new Remind("a", Duration.ZERO));
+      await().until(() -> gauge(cluster.node(1), "dengine.service.timers.failed") == 1);
+      var registry = new SimpleMeterRegistry();
+      new EngineMetrics(cluster.start(1, withoutTimers)).bindTo(registry);
+      await()
+          .atMost(PATIENCE)
+          .until(() -> registry.get("dengine.service.failures").functionCounter().count() > 0);
+
+      cluster.startAll(Bank.SERVICE);
+
+      awaitFired(cluster.node(1).service(Bank.SERVICE), 1);
+      await().until(() -> gauge(cluster.node(1), "dengine.service.timers.failed") == 0);
+    }
+  }
+
+  @Test
+  void aLeaderWhoseClockIsAYearAheadFiresNothingEarly() {
+    var wrong = new AheadClock(new AtomicLong(YEAR.toMillis()));
+    try (var cluster = new TablesCluster(directory, 3)) {
+      cluster.customize((id, builder) -> builder.clock(id == 1 ? wrong : Clock.SYSTEM));
+      cluster.startAll(Bank.SERVICE).elect(1);
+      var bank = cluster.node(1).service(Bank.SERVICE);
+      Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
+
+      assertThat(bank.submit(new RemindAt("tomorrow", tomorrow))).isBefore(tomorrow);
+      bank.submit(new RemindAt("now", Instant.now()));
+      bank.submit(new Remind("later", Duration.ofMillis(300)));
+
+      awaitFired(bank, 2);
+      assertThat(gauge(cluster.node(1), "dengine.service.timers")).isOne();
+    }
+  }
+
+  @Test
+  void theTimeOfDayRecoversAfterTheOnlyClockHasBeenCorrected() {
+    var clock = new AheadClock(new AtomicLong(YEAR.toMillis()));
+    try (var cluster = new TablesCluster(directory, 1)) {
+      cluster.customize((id, builder) -> builder.clock(clock)).startAll(Bank.SERVICE);
+      var bank = cluster.node(1).service(Bank.SERVICE);
+      Instant ahead = bank.submit(new Remind("a", YEAR));
+
+      clock.millis.addAndGet(-30_000);
+      assertThat(bank.submit(new Remind("a", YEAR))).isAfterOrEqualTo(ahead);
+      clock.millis.set(0);
+      assertThat(bank.submit(new Remind("a", YEAR))).isBeforeOrEqualTo(Instant.now());
+    }
+  }
+
+  record Empty() {}
+
+  record Now() implements Command<Instant> {}
+
+  @Test
+  void aFollowersWrongClockDoesNotMoveAServiceWithPlainFields() {
+    var service =
+        Service.of("plain", Empty::new).command(Now.class, (state, now, context) -> context.now());
+    var wrong = new AheadClock(new AtomicLong(YEAR.toMillis()));
+    String members =
+        "1=%s,2=%s,3=%s".formatted(TestPorts.address(), TestPorts.address(), TestPorts.address());
+    List<ServiceReplica<Empty, Void>> nodes = new ArrayList<>();
+    try {
+      for (int id = 1; id <= 3; id++) {
+        var config =
+            ServerConfig.builder()
+                .forReplica()
+                .set("cluster.node_id", String.valueOf(id))
+                .set("cluster.initial_cluster", members)
+                .set("cluster.listen_address", members.split(",", -1)[id - 1].substring(2))
+                .set("cluster.db_root_dir", directory.resolve("data-" + id).toString())
+                .build();
+        nodes.add(
+            ServiceReplica.builder(config, service).clock(id == 3 ? wrong : Clock.SYSTEM).start());
+      }
+
+      Instant now = nodes.getLast().submit(new Now(), PATIENCE);
+
+      assertThat(now).isBetween(Instant.now().minus(PATIENCE), Instant.now().plus(PATIENCE));
+    } finally {
+      nodes.forEach(ServiceReplica::close);
+    }
+  }
+}
