@@ -327,11 +327,12 @@ public final class InvariantChecker {
   public void bounds(SimulatedMachine node, NodeStatus status) {
     Raft.Load core = status.load().core();
     RaftOptions o = node.parameters().raft();
-    long entries =
-        o.maxTailBytes() + 2 * o.maxUnappliedBytes() + o.maxMessageBytes() + LARGEST_ENTRY;
+    SystemUnderTest.RunningNode running = node.running();
+    long largest = LARGEST_ENTRY + (running == null ? 0 : running.largestBatch());
+    long entries = o.maxTailBytes() + 2 * o.maxUnappliedBytes() + o.maxMessageBytes() + largest;
     check(
         core.pendingReads() <= o.maxPendingReads()
-            && core.applyingBytes() < 2L * o.maxApplyBytes() + LARGEST_ENTRY
+            && core.applyingBytes() < 2L * o.maxApplyBytes() + largest
             && core.tailBytes() <= entries
             && core.held() <= 3 * node.parameters().machines() * core.unwritten()
             && core.unappliedBytes() <= core.tailBytes() + core.applyingBytes()

@@ -40,6 +40,11 @@ public interface SystemUnderTest {
     /// Digest of its state, the same on all nodes at the same position.
     long digest();
 
+    /// The size of the largest batch of rows that any node has proposed, which is a single entry.
+    default long largestBatch() {
+      return 0;
+    }
+
     /// Whether the run makes states wrong on purpose, so that nodes may raise an alarm.
     default boolean mayDiverge() {
       return false;

@@ -1,0 +1,82 @@
+package dengine.testkit.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.fixtures.TestSeed;
+import dengine.testkit.simulation.scenario.RunPlan;
+import dengine.testkit.simulation.workload.TablesBug;
+import dengine.testkit.simulation.workload.TablesWorkload;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// The commands, timers and events of a transactional service, under all faults.
+final class TablesSimulationTest {
+
+  private static final int SEEDS = Integer.getInteger("tables.seeds", 30);
+  private static final int SEEDS_TO_FIND_A_BUG = 300;
+  private static final Logger ENGINE = Logger.getLogger("dengine");
+
+  @BeforeEach
+  void disableLogging() {
+    ENGINE.setLevel(Level.OFF);
+  }
+
+  @AfterEach
+  void enableLogging() {
+    ENGINE.setLevel(null);
+  }
+
+  @Test
+  void twoSeedsPass() {
+    assertThat(eventsOf(2, false)).containsKey("timer fired");
+  }
+
+  @Test
+  @Tag("slow")
+  void aSeedGivesTheSameRunTwice() {
+    assertThat(eventsOf(3, true)).containsKey("timer fired");
+  }
+
+  @Test
+  @Tag("slow")
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
+  void commandsAreSerialAndTakeEffectOnceUnderEveryFault() {
+    assertThat(eventsOf(SEEDS, false)).containsKeys("timer fired", "snapshot received");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RESPONSE_BEFORE_COMMIT, acknowledged but not stored",
+    "RESULT_APART_FROM_ROWS, applied twice"
+  })
+  @Tag("slow")
+  void injectedBugIsFound(TablesBug bug, String message) {
+    assertThat(batch(bug, false).runHere(SEEDS_TO_FIND_A_BUG))
+        .hasValueSatisfying(failure -> assertThat(failure.cause()).hasMessageContaining(message));
+  }
+
+  private static Map<String, Long> eventsOf(int seeds, boolean twice) {
+    SimulationBatch batch = batch(TablesBug.NONE, twice);
+    batch
+        .runHere(seeds)
+        .ifPresent(
+            failure -> {
+              throw new AssertionError("seed " + failure.plan().seed(), failure.cause());
+            });
+    return batch.batchStatistics().marks();
+  }
+
+  private static SimulationBatch batch(TablesBug bug, boolean twice) {
+    return new SimulationBatch(
+        cluster -> new TablesWorkload(cluster, bug), RunPlan.of(TestSeed.get()), twice);
+  }
+}
