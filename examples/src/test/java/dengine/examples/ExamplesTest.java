@@ -143,7 +143,7 @@ final class ExamplesTest {
                 + Files.readString(SOURCES.resolve("GrpcExample.java"))
                 + Files.readString(SOURCES.resolve("seats/Seats.java"))
                 + Files.readString(SOURCES.resolve("seats/SeatsExample.java"))
-                + Files.readString(TESTS.resolve("seats/SeatsSimulationTest.java")));
+                + Files.readString(TESTS.resolve("seats/SeatsTest.java")));
 
     List<String> blocks = JAVA_BLOCK.matcher(readme).results().map(b -> b.group(1)).toList();
 

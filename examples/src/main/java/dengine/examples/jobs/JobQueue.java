@@ -3,19 +3,20 @@ package dengine.examples.jobs;
 import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
+import dengine.machine.Cell;
 import dengine.machine.Context;
+import dengine.machine.Row;
 import dengine.machine.Service;
+import dengine.machine.Table;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /// A job queue with visibility timeouts. A job that its worker does not finish in time goes back
 /// into the queue, and becomes a dead letter after three attempts.
-final class JobQueue {
+///
+/// @param ready the jobs that wait for a worker, in the order in which they became ready
+/// @param taken the jobs that workers have, by their ids
+record JobQueue(Table<Long, Job> ready, Table<Long, Job> taken, Cell<Long> lastId) {
   static final int MAX_ATTEMPTS = 3;
 
   record Job(long id, String text, int attempts) {}
@@ -26,7 +27,7 @@ final class JobQueue {
 
   record Finish(Job job) implements Command<Void> {}
 
-  record Unfinished() implements Query<Integer> {}
+  record Unfinished() implements Query<Long> {}
 
   record Timeout(long id) {}
 
@@ -37,44 +38,44 @@ final class JobQueue {
   record Dead(Job job) implements JobEvent {}
 
   static final Service<JobQueue, JobEvent> SERVICE =
-      Service.of("jobs", JobQueue::new, JobEvent.class)
+      Service.transactional("jobs", JobQueue.class, JobEvent.class)
           .command(Add.class, JobQueue::add)
           .command(Take.class, JobQueue::take)
           .action(Finish.class, JobQueue::finish)
           .timer(Timeout.class, JobQueue::timeOut)
           .query(Unfinished.class, (queue, query) -> queue.ready.size() + queue.taken.size());
 
-  private final Deque<Job> ready = new ArrayDeque<>();
-  private final Map<Long, Job> taken = new HashMap<>();
-  private long lastId;
-
   private long add(Add add, Context<JobEvent> context) {
-    offer(new Job(++lastId, add.text(), 0), context);
-    return lastId;
+    long id = lastId.update(0L, last -> last + 1);
+    offer(new Job(id, add.text(), 0), context);
+    return id;
   }
 
   private Optional<Job> take(Take take, Context<JobEvent> context) {
-    if (ready.isEmpty()) {
+    Optional<Row<Long, Job>> first = ready.rows().first();
+    if (first.isEmpty()) {
       return Optional.empty();
     }
-    Job next = ready.element();
-    // First, because this throws if the timeout is invalid, and nothing is rolled back.
-    context.schedule("job-" + next.id(), take.timeout(), new Timeout(next.id()));
-    Job job = new Job(next.id(), next.text(), ready.remove().attempts() + 1);
+    Job next = first.get().value();
+    Job job = new Job(next.id(), next.text(), next.attempts() + 1);
+    ready.remove(first.get().key());
     taken.put(job.id(), job);
+    context.schedule("job-" + job.id(), take.timeout(), new Timeout(job.id()));
     return Optional.of(job);
   }
 
   private void finish(Finish finish, Context<JobEvent> context) {
     long id = finish.job().id();
-    if (!taken.remove(id, finish.job())) {
+    if (!taken.get(id).equals(Optional.of(finish.job()))) {
       throw new CommandRejectedException("job " + id + " has timed out");
     }
+    taken.remove(id);
     context.cancel("job-" + id);
   }
 
   private void timeOut(Timeout timeout, Context<JobEvent> context) {
-    Job job = Objects.requireNonNull(taken.remove(timeout.id()));
+    Job job = taken.get(timeout.id()).orElseThrow();
+    taken.remove(job.id());
     if (job.attempts() < MAX_ATTEMPTS) {
       offer(job, context);
     } else {
@@ -83,7 +84,7 @@ final class JobQueue {
   }
 
   private void offer(Job job, Context<JobEvent> context) {
-    ready.add(job);
+    ready.put(context.index(), job); // higher than that of any earlier command or timer
     context.publish(new Ready(job));
   }
 }

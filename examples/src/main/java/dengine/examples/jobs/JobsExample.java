@@ -1,7 +1,7 @@
 package dengine.examples.jobs;
 
 import dengine.client.ReplicaClient;
-import dengine.embedded.ServiceReplica;
+import dengine.embedded.EmbeddedEngine;
 import dengine.examples.jobs.JobQueue.Add;
 import dengine.examples.jobs.JobQueue.Dead;
 import dengine.examples.jobs.JobQueue.Job;
@@ -40,15 +40,16 @@ final class JobsExample {
             .set("cluster.db_root_dir", "data-" + id)
             .set("cluster.serve_clients", "true")
             .build();
-    var node = ServiceReplica.start(config, JobQueue.SERVICE);
-    node.consume(
+    var engine = EmbeddedEngine.builder(config).service(JobQueue.SERVICE).start();
+    var queue = engine.service(JobQueue.SERVICE);
+    queue.consume(
         "dead-letters",
         event -> {
           if (event.value() instanceof Dead(Job job)) {
             System.out.println("dead letter: " + job);
           }
         });
-    node.runUntilShutdown();
+    engine.runUntilShutdown();
   }
 
   private static boolean work(Job job) {

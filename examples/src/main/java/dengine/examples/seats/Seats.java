@@ -4,26 +4,25 @@ import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.machine.Context;
 import dengine.machine.Service;
+import dengine.machine.Table;
 import java.time.Duration;
-import java.util.TreeSet;
 
-/// Holds each seat for one caller at a time, for ten minutes.
-final class Seats {
-  record Hold(int seat) implements Command<Void> {}
+/// Holds each seat for one customer at a time, for ten minutes.
+record Seats(Table<Integer, String> holders) {
+  record Hold(int seat, String customer) implements Command<Void> {}
 
   record Expire(int seat) {}
 
   static final Service<Seats, Void> SERVICE =
-      Service.of("seats", Seats::new)
+      Service.transactional("seats", Seats.class)
           .action(Hold.class, Seats::hold)
-          .timer(Expire.class, (seats, timer, context) -> seats.held.remove(timer.seat()));
-
-  final TreeSet<Integer> held = new TreeSet<>();
+          .timer(Expire.class, (seats, timer, context) -> seats.holders.remove(timer.seat()));
 
   void hold(Hold hold, Context<Void> context) {
-    if (!held.add(hold.seat())) {
+    if (holders.contains(hold.seat())) {
       throw new CommandRejectedException("seat " + hold.seat() + " is taken");
     }
+    holders.put(hold.seat(), hold.customer());
     context.schedule("seat-" + hold.seat(), Duration.ofMinutes(10), new Expire(hold.seat()));
   }
 }

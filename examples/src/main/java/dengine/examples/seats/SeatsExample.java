@@ -1,8 +1,8 @@
 package dengine.examples.seats;
 
 import dengine.api.service.CommandRejectedException;
+import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
-import dengine.embedded.ServiceReplica;
 import dengine.examples.seats.Seats.Hold;
 import java.nio.file.Path;
 
@@ -12,8 +12,9 @@ final class SeatsExample {
   private SeatsExample() {}
 
   public static void main(String[] arguments) {
-    try (var node = ServiceReplica.start(EngineConfig.of(Path.of("data")), Seats.SERVICE)) {
-      node.submit(new Hold(12)); // works on any node, and is never applied twice
+    var config = EngineConfig.of(Path.of("data"));
+    try (var engine = EmbeddedEngine.builder(config).service(Seats.SERVICE).start()) {
+      engine.service(Seats.SERVICE).submit(new Hold(12, "ada")); // on any node, and exactly once
       System.out.println("seat 12 is yours");
     } catch (CommandRejectedException taken) {
       System.out.println(taken.getMessage());

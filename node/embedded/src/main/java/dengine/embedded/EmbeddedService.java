@@ -7,6 +7,7 @@ import dengine.api.service.Query;
 import dengine.api.service.ServiceClient;
 import dengine.api.service.Subscription;
 import dengine.kv.request.Delivery;
+import dengine.machine.service.LocalResults;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceTypes;
@@ -69,7 +70,7 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
   @Override
   public <R extends @Nullable Object> R submit(Command<R> command, Duration deadline) {
     Outcome outcome = await(() -> service.submit(command, Replica.checked(deadline)), true);
-    return LocalCalls.resultOf(service.types(), command, outcome);
+    return LocalResults.resultOf(service.types(), command, outcome);
   }
 
   @Override
@@ -83,19 +84,20 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
     ServiceTypes<S, E> types = service.types();
     return LocalCalls.map(
         asCallback(service.submit(command, Replica.checked(deadline))),
-        outcome -> LocalCalls.<R>resultOf(types, command, outcome));
+        outcome -> LocalResults.<R>resultOf(types, command, outcome));
   }
 
   @Override
   public <R extends @Nullable Object> R query(Query<R> query, ReadPolicy policy) {
-    return LocalCalls.valueOf(await(() -> service.query(query, false, policy, deadline()), false));
+    return LocalResults.valueOf(
+        await(() -> service.query(query, false, policy, deadline()), false));
   }
 
   @Override
   public <R extends @Nullable Object> CompletableFuture<R> queryAsync(Query<R> query) {
     return LocalCalls.map(
         asCallback(service.query(query, false, ReadPolicy.LINEARIZABLE, deadline())),
-        LocalCalls::<R>valueOf);
+        LocalResults::<R>valueOf);
   }
 
   /// Runs any function on the tables, as a linearizable query. It must not return a table or a
@@ -104,7 +106,7 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
   /// @throws dengine.api.service.ServiceFailedException if the function throws, or overruns the
   ///     default deadline
   public <T extends @Nullable Object> T read(Function<? super S, T> query) {
-    return LocalCalls.valueOf(await(() -> service.read(query, deadline()), false));
+    return LocalResults.valueOf(await(() -> service.read(query, deadline()), false));
   }
 
   @Override

@@ -2,22 +2,16 @@ package dengine.embedded;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.api.OutcomeUnknownException;
-import dengine.api.ResultUnavailableException;
-import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Event;
-import dengine.api.service.ServiceFailedException;
 import dengine.machine.Codec;
 import dengine.machine.service.EventCursor;
-import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceTypes;
-import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Turns the outcomes of a service of either kind into the results and exceptions of a caller in
-/// this process.
+/// Connects a caller in this process to the futures and events of a service of either kind.
 final class LocalCalls {
 
   private LocalCalls() {}
@@ -39,38 +33,6 @@ final class LocalCalls {
               }
             });
     return result;
-  }
-
-  /// The result of an outcome that is not encoded. `Service` has checked its type.
-  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"})
-  static <R extends @Nullable Object> R valueOf(Outcome outcome) {
-    return switch (outcome) {
-      case Outcome.Value value -> (R) value.value();
-      case Outcome.Rejected(String message) -> throw new CommandRejectedException(message);
-      case Outcome.Failed failed ->
-          throw new ServiceFailedException(failed.message(), failed.cause());
-      case Outcome.Forgotten() ->
-          throw new ResultUnavailableException(
-              "the command was applied, but the cluster no longer has its result");
-      default -> throw new IllegalStateException("only for remote callers: " + outcome);
-    };
-  }
-
-  /// The result of a transactional service's command.
-  @SuppressWarnings("TypeParameterUnusedInFormals")
-  static <R extends @Nullable Object> R resultOf(
-      ServiceTypes<?, ?> types, Object command, Outcome outcome) {
-    try {
-      return valueOf(
-          outcome instanceof Outcome.Encoded(byte[] json)
-              ? new Outcome.Value(types.decodeResult(command, json))
-              : outcome);
-    } catch (IOException failure) {
-      throw new ResultUnavailableException(
-          "the command was applied, but its result does not match this node's classes: "
-              + failure.getMessage(),
-          failure);
-    }
   }
 
   /// Waits for a future that has a deadline of its own, and throws its failure unwrapped.

@@ -15,11 +15,13 @@ import dengine.engine.spi.Transport;
 import dengine.grpc.service.RemoteService;
 import dengine.machine.Service;
 import dengine.machine.service.EventCursor;
+import dengine.machine.service.LocalResults;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMachine;
 import dengine.machine.service.ServiceTypes;
 import dengine.server.config.ServerConfig;
+import dengine.storage.StorageOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -108,7 +110,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
   @Override
   public <R extends @Nullable Object> R submit(Command<R> command, Duration deadline) {
-    return LocalCalls.valueOf(service.submitAndWait(command, deadline));
+    return LocalResults.valueOf(service.submitAndWait(command, deadline));
   }
 
   @Override
@@ -125,7 +127,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   @Override
   public <R extends @Nullable Object> R query(Query<R> query, ReadPolicy policy) {
     service.types().requireQuery(query);
-    return LocalCalls.valueOf(replica.read(machine -> machine.query(query, false), policy));
+    return LocalResults.valueOf(replica.read(machine -> machine.query(query, false), policy));
   }
 
   @Override
@@ -140,7 +142,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
   private static <R extends @Nullable Object> CompletableFuture<R> unwrap(
       CompletableFuture<Outcome> outcome) {
-    return LocalCalls.map(outcome, LocalCalls::<R>valueOf);
+    return LocalCalls.map(outcome, LocalResults::<R>valueOf);
   }
 
   @Override
@@ -247,6 +249,12 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
     /// See [Replica.Builder#storage].
     public Builder<S, E> storage(StorageEngine value) {
       setup.storage = Objects.requireNonNull(value, "storage");
+      return this;
+    }
+
+    /// See [Replica.Builder#storageOptions].
+    public Builder<S, E> storageOptions(StorageOptions options) {
+      setup.storageOptions = Objects.requireNonNull(options, "options");
       return this;
     }
 

@@ -310,7 +310,12 @@ public final class Service<S, E> {
     return parts.copy();
   }
 
-  private Service<S, E> with(Consumer<ServiceParts<S, E, Context<E>>> change) {
+  /// A copy with other parts. Internal: public for the simulator.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
+  public Service<S, E> with(Consumer<ServiceParts<S, E, Context<E>>> change) {
     ServiceParts<S, E, Context<E>> next = parts.copy();
     change.accept(next);
     return new Service<>(next);

@@ -28,7 +28,10 @@ public final class SchemaGuard {
     services.forEach(service -> require(service, file.get(service.name())));
   }
 
-  private static void require(Definition<?, ?> service, Schema stored) {
+  /// Checks a release against a stored schema.
+  ///
+  /// @throws StorageException.Inconsistent if it must not start
+  public static void require(Definition<?, ?> service, Schema stored) {
     Optional<String> obstacle = service.compatibility(stored).obstacleToStart();
     if (obstacle.isPresent()) {
       throw new StorageException.Inconsistent(service.incompatible(obstacle.get()));

@@ -166,11 +166,7 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   /// @throws IllegalStateException if a handler of this service calls it
   public CompletableFuture<Outcome> submit(Object command, Duration deadline) {
     requireOutsideHandler();
-    return failing(
-        () -> {
-          types().requireCommand(Objects.requireNonNull(command, "command"));
-          return send(command, encode(command), null, deadline);
-        });
+    return failing(() -> send(command, types().encodeCommand(command), null, deadline));
   }
 
   private void requireOutsideHandler() {
@@ -178,14 +174,6 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
       throw new IllegalStateException(
           "a handler cannot call its own service; use its tables, or publish an event for a"
               + " consumer");
-    }
-  }
-
-  private byte[] encode(Object command) {
-    try {
-      return types().commands.encode(command);
-    } catch (IOException failure) {
-      throw new InvalidRequestException("the command cannot be encoded: " + failure.getMessage());
     }
   }
 

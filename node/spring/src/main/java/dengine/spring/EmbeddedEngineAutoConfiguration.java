@@ -5,6 +5,7 @@ import dengine.api.Lifecycle;
 import dengine.embedded.EmbeddedClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedNode;
+import dengine.machine.Service;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -53,10 +54,17 @@ final class EmbeddedEngineAutoConfiguration {
       Environment environment,
       DataDirectory directory,
       SpringProbe probe,
-      ObjectProvider<EngineConfigCustomizer> customizers) {
+      ObjectProvider<EngineConfigCustomizer> customizers,
+      ObjectProvider<Service<?, ?>> services) {
     properties.requireNoEndpoints(PropertyHasText.Directory.propertyIn(environment));
     return new EngineProperties(properties, environment, directory, probe, customizers)
-        .startEngine();
+        .startEngine(services.orderedStream().toList());
+  }
+
+  @Bean
+  @ConditionalOnBean(Service.class)
+  static TableServiceBeans dengineTableServiceBeans() {
+    return new TableServiceBeans();
   }
 
   /// A client of its own, so that a component that closes it does not stop the engine. It works on

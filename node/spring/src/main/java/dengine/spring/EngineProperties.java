@@ -49,7 +49,7 @@ final class EngineProperties {
     this.customizers = customizers.orderedStream().toList();
   }
 
-  EmbeddedEngine startEngine() {
+  EmbeddedEngine startEngine(List<Service<?, ?>> services) {
     NodeSettings settings = new NodeSettings(all, environment, directory.path(), false);
     var builder =
         EmbeddedEngine.builder(settings.config())
@@ -57,6 +57,7 @@ final class EngineProperties {
             .customize(this::customize)
             .addProbe(probe)
             .memory(memory());
+    services.forEach(builder::service);
     return start(settings, builder::start);
   }
 

@@ -18,6 +18,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.core.env.Environment;
 
 /// Auto-configures a replica of the application's own state machine. It is configured before the
@@ -61,6 +62,7 @@ final class ReplicaAutoConfiguration {
 
   @Bean
   @ConditionalOnBean(Service.class)
+  @Conditional(TableServiceBeans.NotOnlyTables.class)
   @ConditionalOnMissingBean(ServiceReplica.class)
   <S, E> ServiceReplica<S, E> dengineServiceReplica(
       Service<S, E> service,
@@ -70,6 +72,13 @@ final class ReplicaAutoConfiguration {
       SpringProbe probe,
       ObjectProvider<EngineConfigCustomizer> customizers,
       Environment environment) {
+    if (service.isTransactional()) {
+      throw new IllegalStateException(
+          "The service \""
+              + service.name()
+              + "\" has tables, but the type of its bean does not show that. Declare it with its"
+              + " type arguments, as in Service<Bank, Receipt>.");
+    }
     if (beans.getBeanNamesForType(SimpleStateMachine.class, true, false).length > 0) {
       throw new IllegalStateException(
           "The application has a Service bean and a SimpleStateMachine bean, but the properties"

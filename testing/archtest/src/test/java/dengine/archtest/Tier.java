@@ -46,6 +46,7 @@ enum Tier {
       "dengine.testkit.conformance",
       "dengine.testkit.junit",
       "dengine.testkit.linearizability",
+      "dengine.testkit.service",
       "dengine.testkit.simulation"),
   INTERNAL;
 

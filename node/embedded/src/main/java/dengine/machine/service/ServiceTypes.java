@@ -149,6 +149,18 @@ public final class ServiceTypes<S, E> {
     require(parts.commands.keySet(), command, "command");
   }
 
+  /// Checks and encodes a local caller's command.
+  ///
+  /// @throws InvalidRequestException if the service does not have it, or cannot encode it
+  public byte[] encodeCommand(Object command) {
+    requireCommand(Objects.requireNonNull(command, "command"));
+    try {
+      return commands.encode(command);
+    } catch (IOException failure) {
+      throw new InvalidRequestException("the command cannot be encoded: " + failure.getMessage());
+    }
+  }
+
   /// Checks a local caller's query.
   ///
   /// @throws InvalidRequestException if the service does not have this query

@@ -5,14 +5,15 @@ package dengine.tables.runner;
 /// follows the leader's monotonic clock. Setting a timer uses the upper bound and firing it the
 /// lower one, so that no timer is early.
 ///
-/// @param entryTime in milliseconds, rounded down
-record ClusterClock(long entryTime, long proposedAt, long appliedAt) {
+/// @param entryTime in milliseconds
+/// @param rounding by how much it may have been rounded down
+record ClusterClock(long entryTime, long rounding, long proposedAt, long appliedAt) {
 
   private static final long NANOS_PER_MILLI = 1_000_000;
 
   /// The cluster time is not above this.
   long atMost(long now) {
-    return entryTime + 1 + Math.ceilDiv(now - proposedAt, NANOS_PER_MILLI);
+    return entryTime + rounding + Math.ceilDiv(now - proposedAt, NANOS_PER_MILLI);
   }
 
   /// The cluster time is not below this.

@@ -103,6 +103,12 @@ public final class Runner<S, E> {
     }
   }
 
+  /// Milliseconds until a timer may be due; [Long#MAX_VALUE] if none will. Only for a caller that
+  /// runs the rounds itself.
+  public long millisToNextTimer() {
+    return epoch == null ? Long.MAX_VALUE : epoch.millisToNextTimer(clock.nanoTime());
+  }
+
   /// Stops the runner, and ends all its requests. The watchdog must be closed first.
   public void close() {
     queue.close();
@@ -226,7 +232,8 @@ public final class Runner<S, E> {
   }
 
   private void applied(Batch batch, RowBatch.Result result, long appliedAt) {
-    ClusterClock time = new ClusterClock(result.time(), batch.proposedAt, appliedAt);
+    ClusterClock time =
+        new ClusterClock(result.time(), host.roundingMillis(), batch.proposedAt, appliedAt);
     Epoch<S, E> running = epoch;
     if (running == null) {
       rows.stored.open(host.rows());

@@ -33,4 +33,14 @@ public interface RunnerHost {
 
   /// Stops the node, because its store has failed.
   void stop(Throwable cause);
+
+  /// By how many milliseconds the time of a log entry may have been rounded down.
+  default long roundingMillis() {
+    return 1;
+  }
+
+  /// A command, a timer or a query has failed. It has been logged.
+  ///
+  /// @param what its kind and name, as in the log
+  default void handlerFailed(String what, Throwable cause) {}
 }

@@ -38,6 +38,7 @@ public record RunnerParts<S, E>(
 
   /// Logs what a handler has thrown. That calls its methods, which may throw too.
   void report(String event, String fields, Throwable thrown) {
+    host.handlerFailed(event + " " + fields, thrown);
     try {
       service.types().log.report(event, () -> fields, thrown);
     } catch (RuntimeException | StackOverflowError unprintable) {

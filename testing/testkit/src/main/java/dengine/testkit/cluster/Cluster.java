@@ -9,7 +9,9 @@ import dengine.embedded.EmbeddedNode;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.embedded.Replica;
+import dengine.embedded.ServiceReplica;
 import dengine.engine.spi.MemoryBudget;
+import dengine.machine.Service;
 import dengine.machine.SimpleStateMachine;
 import dengine.storage.Disk;
 import dengine.storage.StorageOptions;
@@ -38,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 /// A test cluster whose nodes run in this JVM and communicate over a [MemoryNetwork]. Each node has
 /// its own data directory.
 ///
-/// The nodes run the key-value store, or your own state machine with [Setup#machine].
+/// The nodes run the key-value store, your services with [Setup#service], or your own state machine
+/// with [Setup#machine].
 ///
 /// Nodes are numbered from 1. Thread-safe, provided that each node is started and stopped by only
 /// one thread.
@@ -62,6 +65,7 @@ public final class Cluster implements AutoCloseable {
     private boolean hasPorts;
     private @Nullable Function<EngineConfig, Replica.Builder<?, ?, ?>> replicas;
     private volatile @Nullable Class<?> machineClass;
+    private final List<Service<?, ?>> services = new ArrayList<>();
 
     private Setup(int size) {
       this.size = size;
@@ -102,6 +106,18 @@ public final class Cluster implements AutoCloseable {
       return this;
     }
 
+    /// Runs a service on every node. Transactional services run next to the key-value store, and
+    /// `cluster.engine(node).service(service)` calls them. A service with plain fields runs alone
+    /// and instead of the store; see [Cluster#replica(int, Service)].
+    public Setup service(Service<?, ?> service) {
+      services.add(Objects.requireNonNull(service, "service"));
+      return this;
+    }
+
+    private Optional<Service<?, ?>> plainService() {
+      return services.stream().filter(service -> !service.isTransactional()).findFirst();
+    }
+
     /// Lets each node listen on loopback as a server does, so that any `GrpcClient` can use the
     /// cluster at [Cluster#endpoints].
     ///
@@ -114,8 +130,16 @@ public final class Cluster implements AutoCloseable {
 
     /// Starts all nodes, with their data in subdirectories of `directory`. Existing data is reused.
     ///
-    /// @throws IllegalStateException if both [#machine] and [#withPorts] were called
+    /// @throws IllegalStateException if [#machine] is combined with [#withPorts] or a service, or a
+    ///     service with plain fields with another service
     public Cluster start(Path directory) {
+      if (!services.isEmpty()
+          && (replicas != null || (services.size() > 1 && plainService().isPresent()))) {
+        throw new IllegalStateException(
+            "a state machine or a service with plain fields needs a cluster of its own, but"
+                + " this one has the services "
+                + services.stream().map(Service::name).toList());
+      }
       if (hasPorts && replicas != null) {
         throw new IllegalStateException(noKeys("withPorts()"));
       }
@@ -172,11 +196,11 @@ public final class Cluster implements AutoCloseable {
     return running.containsKey(node);
   }
 
-  /// The client endpoints of the nodes, for `GrpcClient.connect`.
+  /// The client endpoints of the nodes, for `GrpcClient.connect` or `ReplicaClient.connect`.
   ///
   /// @throws IllegalStateException without [Setup#withPorts]
   public String endpoints() {
-    requireKeys("endpoints()");
+    requireNoMachine("endpoints()");
     if (!setup.hasPorts) {
       throw new IllegalStateException("the nodes have no ports: call withPorts() before start()");
     }
@@ -197,7 +221,7 @@ public final class Cluster implements AutoCloseable {
         .toList();
   }
 
-  /// Advances the clocks of all nodes, so that keys whose TTL has elapsed expire. The nodes see the
+  /// Advances the clocks of all nodes, so that keys expire and timers fire. The nodes see the
   /// jump as a long time without messages, and may hold a new election.
   public void advance(Duration by) {
     clock.advance(by);
@@ -248,9 +272,35 @@ public final class Cluster implements AutoCloseable {
     return (Replica<M, C, R>) replica;
   }
 
-  private void requireKeys(String method) {
+  /// A running node of your service with plain fields. A restart creates a new replica, so call
+  /// this again after [#start].
+  ///
+  /// @throws IllegalStateException if the node is not running
+  /// @throws IllegalArgumentException if the cluster does not run this service on replicas
+  @SuppressWarnings("unchecked") // the service determines both types
+  public <S, E> ServiceReplica<S, E> replica(int node, Service<S, E> service) {
+    if (setup.plainService().filter(plain -> plain.name().equals(service.name())).isEmpty()) {
+      throw new IllegalArgumentException(
+          service.isTransactional()
+              ? "a service with tables has no replica: use engine(node).service(service)"
+              : "this cluster does not run the service \"" + service.name() + '"');
+    }
+    return (ServiceReplica<S, E>) node(node);
+  }
+
+  private void requireNoMachine(String method) {
     if (setup.replicas != null) {
       throw new IllegalStateException(noKeys(method));
+    }
+  }
+
+  private void requireKeys(String method) {
+    requireNoMachine(method);
+    if (setup.plainService().isPresent()) {
+      throw new IllegalStateException(
+          method
+              + " needs the key-value store, but this cluster runs a service with plain fields:"
+              + " use replica(node, service)");
     }
   }
 
@@ -278,9 +328,9 @@ public final class Cluster implements AutoCloseable {
         EngineConfig.of(node, members, directory.resolve("node-" + node)).withClusterId(CLUSTER_ID);
     EmbeddedNode started = start(setup.config.apply(config), setup.storage.withDisk(disk), node);
     running.put(node, new Running(started, disk));
-    if (setup.hasPorts && started instanceof EmbeddedEngine engine) {
+    if (setup.hasPorts) {
       String address = members.get(node - 1).address();
-      ports.computeIfAbsent(node, id -> ClientPort.listen(CLUSTER_ID, id, address)).serve(engine);
+      ports.computeIfAbsent(node, id -> ClientPort.listen(CLUSTER_ID, id, address)).serve(started);
     }
   }
 
@@ -295,7 +345,18 @@ public final class Cluster implements AutoCloseable {
           .memory(setup.memory)
           .start();
     }
-    return EmbeddedEngine.builder(config)
+    Service<?, ?> plain = setup.plainService().orElse(null);
+    if (plain != null) {
+      return ServiceReplica.builder(config, plain)
+          .storageOptions(storage)
+          .transport(network.attach(node))
+          .clock(clock)
+          .memory(setup.memory)
+          .start();
+    }
+    var builder = EmbeddedEngine.builder(config);
+    setup.services.forEach(builder::service);
+    return builder
         .storageOptions(storage)
         .transport(network.attach(node))
         .clock(clock)

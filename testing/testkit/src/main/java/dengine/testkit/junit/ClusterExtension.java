@@ -44,18 +44,28 @@ final class ClusterExtension
 
   private static final Duration HEARTBEAT = Duration.ofMillis(40);
 
-  /// @param client null if the nodes run the user's state machine
+  /// Tests run in cold JVMs on busy machines, where the first call may take many seconds.
+  private static final Duration DEADLINE = Duration.ofSeconds(30);
+
+  /// @param client null if the nodes have no key-value store
   private record Started(
-      Path directory, Cluster cluster, @Nullable GrpcClient client, DengineCluster wanted) {
+      Path directory,
+      Cluster cluster,
+      @Nullable GrpcClient client,
+      DeclaredServices services,
+      DengineCluster wanted) {
 
     static Started of(DengineCluster wanted) throws IOException {
-      Cluster.Setup setup = setup(wanted);
+      DeclaredServices services = new DeclaredServices(wanted.services());
+      boolean hasKeys = !hasMachine(wanted) && !services.hasPlainFields();
+      Cluster.Setup setup = setup(wanted, hasKeys);
+      services.all().forEach(setup::service);
       Path directory = Files.createTempDirectory("dengine-test-");
       Cluster cluster = null;
       try {
         cluster = setup.start(directory);
         awaitAll(cluster);
-        return new Started(directory, cluster, hasKeys(wanted) ? connect(cluster) : null, wanted);
+        return new Started(directory, cluster, hasKeys ? connect(cluster) : null, services, wanted);
       } catch (RuntimeException | Error failure) {
         // It would keep running alongside all other tests in this JVM.
         if (cluster != null) {
@@ -66,14 +76,15 @@ final class ClusterExtension
       }
     }
 
-    private static Cluster.Setup setup(DengineCluster wanted) {
+    private static Cluster.Setup setup(DengineCluster wanted, boolean hasKeys) {
       int nodes = wanted.nodes();
       if (nodes < 1 || nodes > MAX_NODES) {
         throw new IllegalArgumentException("nodes = " + nodes + ", permitted: 1 to " + MAX_NODES);
       }
-      if (wanted.etcd() && !hasKeys(wanted)) {
+      if (wanted.etcd() && !hasKeys) {
         throw new IllegalArgumentException(
-            "etcd = true needs the key-value store, and cannot be combined with machine");
+            "etcd = true needs the key-value store, and cannot be combined with machine or a"
+                + " service with plain fields");
       }
       Cluster.Setup setup =
           Cluster.of(nodes)
@@ -81,13 +92,13 @@ final class ClusterExtension
                   config ->
                       (wanted.etcd() ? config.withHistory(config.history()) : config)
                           .withRaft(config.raft().withTiming(ELECTION, HEARTBEAT)));
-      return hasKeys(wanted)
-          ? setup.withPorts()
-          : setup.machine(() -> ReflectionSupport.newInstance(machine(wanted)));
+      return hasMachine(wanted)
+          ? setup.machine(() -> ReflectionSupport.newInstance(machine(wanted)))
+          : setup.withPorts();
     }
 
-    private static boolean hasKeys(DengineCluster wanted) {
-      return wanted.machine().equals(SimpleStateMachine.class);
+    private static boolean hasMachine(DengineCluster wanted) {
+      return !wanted.machine().equals(SimpleStateMachine.class);
     }
 
     @SuppressWarnings("unchecked") // the extension handles neither commands nor results
@@ -95,9 +106,8 @@ final class ClusterExtension
       return (Class<SimpleStateMachine<Object, Object>>) (Class<?>) wanted.machine();
     }
 
-    /// Tests run in cold JVMs on busy machines, where the first call may take many seconds.
     private static GrpcClient connect(Cluster cluster) {
-      return GrpcClient.builder(cluster.endpoints()).deadline(Duration.ofSeconds(30)).connect();
+      return GrpcClient.builder(cluster.endpoints()).deadline(DEADLINE).connect();
     }
 
     /// Clients of etcd ask any node, and some of them do not try again.
@@ -109,6 +119,7 @@ final class ClusterExtension
     }
 
     void close() {
+      services.close();
       if (client != null) {
         client.close();
       }
@@ -126,13 +137,20 @@ final class ClusterExtension
 
     private @Nullable Object as(ParameterContext parameter) {
       Class<?> type = parameter.getParameter().getType();
-      if (type == Replica.class && client == null) {
+      if (services.supports(type)) {
+        return services.resolve(parameter.getParameter(), cluster, firstRunning(), DEADLINE);
+      }
+      if (type == Replica.class && hasMachine(wanted)) {
         return replica(parameter.getParameter().getParameterizedType());
       }
       if (client == null && (type == Client.class || type == GrpcClient.class)) {
         throw new ParameterResolutionException(
-            "a %s needs the key-value store, but this cluster runs %s: use a Replica parameter"
-                .formatted(type.getSimpleName(), wanted.machine().getName()));
+            "a %s needs the key-value store, but this cluster runs %s"
+                .formatted(
+                    type.getSimpleName(),
+                    hasMachine(wanted)
+                        ? wanted.machine().getName() + ": use a Replica parameter"
+                        : "a service with plain fields: use a ServiceClient parameter"));
       }
       if (wanted.etcd() && type == URI[].class) {
         return cluster.etcdEndpoints().toArray(URI[]::new);
@@ -150,12 +168,14 @@ final class ClusterExtension
         throw new ParameterResolutionException(
             "this cluster runs " + wanted.machine().getName() + ", not " + machine.getName());
       }
-      int node =
-          cluster.nodes().stream()
-              .filter(cluster::isRunning)
-              .findFirst()
-              .orElseThrow(() -> new ParameterResolutionException("no node is running"));
-      return cluster.replica(node, machine(wanted));
+      return cluster.replica(firstRunning(), machine(wanted));
+    }
+
+    private int firstRunning() {
+      return cluster.nodes().stream()
+          .filter(cluster::isRunning)
+          .findFirst()
+          .orElseThrow(() -> new ParameterResolutionException("no node is running"));
     }
   }
 
@@ -211,7 +231,9 @@ final class ClusterExtension
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
     Started started = find(context);
     Class<?> type = parameter.getParameter().getType();
-    return started != null && !type.equals(Object.class) && started.as(parameter) != null;
+    return started != null
+        && !type.equals(Object.class)
+        && (started.services.supports(type) || started.as(parameter) != null);
   }
 
   @Override

@@ -46,6 +46,25 @@ public @interface DengineCluster {
   /// ```
   boolean etcd() default false;
 
+  /// Classes whose static fields of the type [dengine.machine.Service] every node runs; see
+  /// [dengine.testkit.cluster.Cluster.Setup#service].
+  ///
+  /// A parameter of the type [dengine.api.service.ServiceClient] is connected to all nodes, so it
+  /// survives a failover. One of the type [dengine.embedded.EmbeddedService], or
+  /// [dengine.embedded.ServiceReplica] for plain fields, is on the running node with the lowest
+  /// number.
+  ///
+  /// ```java
+  /// @Test
+  /// @DengineCluster(services = Bank.class)
+  /// void survivesItsLeader(ServiceClient<Receipt> bank, Cluster cluster) {
+  ///   bank.submit(new Deposit("ada", 10));
+  ///   cluster.crash(cluster.awaitLeader());
+  ///   assertEquals(10, bank.query(new Balance("ada")));
+  /// }
+  /// ```
+  Class<?>[] services() default {};
+
   /// Your state machine, which every node runs instead of the key-value store. It needs a
   /// constructor without parameters. For any other factory, use
   /// [dengine.testkit.cluster.Cluster.Setup#machine].

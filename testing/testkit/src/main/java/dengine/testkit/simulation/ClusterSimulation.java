@@ -3,9 +3,11 @@ package dengine.testkit.simulation;
 import dengine.engine.spi.StateMachine;
 import dengine.machine.Service;
 import dengine.machine.SimpleStateMachine;
+import dengine.tables.runner.Definition;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.RunPlan;
+import dengine.testkit.simulation.workload.UserTablesWorkload;
 import java.io.Serializable;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +72,7 @@ public final class ClusterSimulation<M extends StateMachine> {
   /// @param <M> the state machine, or the state of the service
   public static final class Typed<M> {
     private final Object release;
+    private final Function<RandomGenerator, ?> commands;
     private final ClusterSimulation<InspectedMachine> simulation;
     private Function<M, ?> read = machine -> 0;
     private @Nullable ToLongFunction<M> digest;
@@ -79,12 +82,40 @@ public final class ClusterSimulation<M extends StateMachine> {
     private Typed(Object release, Function<RandomGenerator, ?> commands) {
       this.release = release;
       this.simulation = new ClusterSimulation<>(this::newMachine, true);
-      InspectedMachine encoder = new InspectedMachine(release);
+      this.commands = commands;
       simulation.hasTimers = release instanceof Service;
+      if (release instanceof Service<?, ?> service && service.isTransactional()) {
+        var unusedCheck = Definition.of(service);
+        return;
+      }
+      InspectedMachine encoder = new InspectedMachine(release);
       simulation.commands = (random, wall) -> encoder.encode(commands.apply(random), wall);
       simulation.read = machine -> machine.read(state -> read.apply(cast(state)));
       // While a failure is explained, the steps compare the digests, because they know the command.
       simulation.digest = machine -> simulation.explains ? 0 : digestOf(machine);
+    }
+
+    private boolean hasTables() {
+      return release instanceof Service<?, ?> service && service.isTransactional();
+    }
+
+    private UserTablesWorkload.Release asTables() {
+      return new UserTablesWorkload.Release(
+          (Service<?, ?>) release,
+          commands,
+          state -> {
+            var unused = read.apply(cast(state));
+          });
+    }
+
+    private Report runTables(int seeds) {
+      var next = simulation.next == null ? null : newest.asTables();
+      return simulation.run(
+          cluster ->
+              new UserTablesWorkload(
+                  cluster, asTables(), next, simulation.speed(cluster.plan().seed())),
+          seeds,
+          false);
     }
 
     private InspectedMachine newMachine() {
@@ -108,7 +139,8 @@ public final class ClusterSimulation<M extends StateMachine> {
     }
 
     /// The query that readers run on any node. Its results are compared by `equals`, and arrays by
-    /// their content. It must return a copy of anything that later commands change.
+    /// their content. It must return a copy of anything that later commands change. If it throws,
+    /// the run fails.
     public Typed<M> reads(Function<M, ?> query) {
       this.read = query;
       return this;
@@ -146,7 +178,7 @@ public final class ClusterSimulation<M extends StateMachine> {
 
     private String kind() {
       return release instanceof Service<?, ?> service
-          ? "the service \"" + service.parts().name + '"'
+          ? "the service \"" + service.name() + (hasTables() ? "\" with tables" : "\"")
           : "the state machine \""
               + ((SimpleStateMachine<?, ?>) ((Supplier<?>) release).get()).name()
               + '"';
@@ -174,6 +206,9 @@ public final class ClusterSimulation<M extends StateMachine> {
     /// See [ClusterSimulation#run]. The first runs are then replayed in other JVMs. If that is not
     /// possible, a warning is logged, and an event in the report gives the reason.
     public Report run(int seeds) {
+      if (hasTables()) {
+        return runTables(seeds);
+      }
       JvmReplay replay = replaysInOtherJvms && seeds > 0 ? new JvmReplay(newest.release) : null;
       simulation.replay = replay;
       Report report = simulation.run(seeds);
@@ -252,6 +287,10 @@ public final class ClusterSimulation<M extends StateMachine> {
   /// Simulates clusters that run this service. The nodes must agree on results, rejections, timers,
   /// events and states. Any exception other than a `CommandRejectedException` fails the run.
   ///
+  /// Only the leader runs the handlers of a transactional service, so their results are not
+  /// compared. Some of them run twice, and [Typed#reads] should throw if the tables violate an
+  /// invariant.
+  ///
   /// Depending on the seed, time passes up to a million times faster, so that long timers fire too.
   ///
   /// @param service other JVMs can replay it if it comes from a static final field, or a static
@@ -310,11 +349,15 @@ public final class ClusterSimulation<M extends StateMachine> {
             workload(
                 cluster,
                 submits ? new SubmittedCommands(cluster, SubmittedCommands::recover) : null);
+    return run(systemUnderTest, seeds, submits);
+  }
+
+  private Report run(SystemUnderTest systemUnderTest, int seeds, boolean canExplain) {
     SimulationBatch simulationBatch = new SimulationBatch(systemUnderTest, first, false);
     Optional<SimulationBatch.Failure> failure = simulationBatch.runHere(seeds);
     if (failure.isPresent()) {
       SimulationBatch.Failure failed = failure.get();
-      Throwable cause = submits ? explain(systemUnderTest, failed) : failed.cause();
+      Throwable cause = canExplain ? explain(systemUnderTest, failed) : failed.cause();
       RunPlan smallest = new FailureShrinker(systemUnderTest).shrink(failed.plan());
       throw new Violation(
           "%s%nrepeat: .from(%d).run(1)%nsmallest run found, %s: .like(\"%s\").run(1)"

@@ -50,18 +50,27 @@ final class TablesSimulationTest {
   @Tag("slow")
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void commandsAreSerialAndTakeEffectOnceUnderEveryFault() {
-    assertThat(eventsOf(SEEDS, false)).containsKeys("timer fired", "snapshot received");
+    assertThat(eventsOf(SEEDS, false))
+        .containsKeys(
+            "timer fired",
+            "snapshot received",
+            "batch lost",
+            "both releases led",
+            "remote command succeeded",
+            "event consumed again");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "RESPONSE_BEFORE_COMMIT, acknowledged but not stored",
+    "NO_CONDITION_ON_THE_HEAD, not serial|not stored|applied but rejected",
+    "RESPONSE_BEFORE_COMMIT, not stored|not serial",
+    "PENDING_WRITES_KEPT, not serial|totals differ",
     "RESULT_APART_FROM_ROWS, applied twice"
   })
   @Tag("slow")
   void injectedBugIsFound(TablesBug bug, String message) {
     assertThat(batch(bug, false).runHere(SEEDS_TO_FIND_A_BUG))
-        .hasValueSatisfying(failure -> assertThat(failure.cause()).hasMessageContaining(message));
+        .hasValueSatisfying(failure -> assertThat(failure.cause()).hasMessageFindingMatch(message));
   }
 
   private static Map<String, Long> eventsOf(int seeds, boolean twice) {

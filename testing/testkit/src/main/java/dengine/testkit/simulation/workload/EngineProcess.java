@@ -62,7 +62,7 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
     return new EngineProcess(engine);
   }
 
-  private static void offerServices(
+  static void offerServices(
       EmbeddedEngine engine, SystemUnderTest.Parts parts, RandomGenerator random) {
     ServiceOptions bounds =
         random.nextBoolean()
@@ -78,7 +78,8 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             engine.client(),
             engine.node().gate()::identity);
     var members = new MemberServices(port(engine.node(), parts), member, bounds);
-    parts.process().offer(new ClientServices(members, engine.requests(), bounds).services());
+    var services = new ClientServices(members, engine.requests(), engine.remoteServices(), bounds);
+    parts.process().offer(services.services());
   }
 
   static MemberServices.Port port(Node node, SystemUnderTest.Parts parts) {

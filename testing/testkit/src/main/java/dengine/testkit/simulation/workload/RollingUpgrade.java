@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,10 +19,19 @@ import org.jspecify.annotations.Nullable;
 public final class RollingUpgrade {
 
   private final SimulatedCluster cluster;
+  private final Predicate<Throwable> isTooOld;
   private final Set<Integer> upgraded = new HashSet<>();
 
   public RollingUpgrade(SimulatedCluster cluster) {
+    this(
+        cluster,
+        failure -> String.valueOf(failure.getMessage()).startsWith("the cluster version is"));
+  }
+
+  /// @param isTooOld whether a failure says that the node's release can no longer run
+  RollingUpgrade(SimulatedCluster cluster, Predicate<Throwable> isTooOld) {
     this.cluster = cluster;
+    this.isTooOld = isTooOld;
   }
 
   /// Schedules the restarts. They leave time for each release to run alone, before the faults end.
@@ -66,8 +76,7 @@ public final class RollingUpgrade {
 
   private void excuseIfTooOld(SystemUnderTest.Parts parts, @Nullable Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (String.valueOf(cause.getMessage()).startsWith("the cluster version is")
-          && upgraded.add(parts.id())) {
+      if (isTooOld.test(cause) && upgraded.add(parts.id())) {
         cluster.coverage().hit("old release rejected");
         parts.process().expectToStop();
       }

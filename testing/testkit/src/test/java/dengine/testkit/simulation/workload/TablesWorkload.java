@@ -3,21 +3,19 @@ package dengine.testkit.simulation.workload;
 import static dengine.testkit.simulation.scenario.RunParameters.MILLI;
 
 import dengine.api.OutcomeUnknownException;
-import dengine.embedded.EmbeddedEngine;
-import dengine.embedded.EmbeddedService;
-import dengine.embedded.EngineConfig;
-import dengine.engine.Node;
+import dengine.api.service.Event;
+import dengine.api.service.ServiceClient;
+import dengine.client.ReplicaClient;
+import dengine.machine.Service;
 import dengine.machine.service.ServiceMachine.Capacities;
-import dengine.tables.TableServices;
 import dengine.testkit.simulation.Violation;
-import dengine.testkit.simulation.machine.NodeProcess;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.scenario.EventScheduler;
-import dengine.testkit.simulation.scenario.RunParameters;
 import dengine.testkit.simulation.workload.Journal.Append;
 import dengine.testkit.simulation.workload.Journal.Step;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,52 +23,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
-/// Runs a [Journal] on real engines, with callers on every node. When the faults have ended, it
-/// checks the rows against what the callers were told, and the timers and events against the rows.
+/// Runs both releases of a [Journal] on real engines, with local and remote callers and a consumer.
+/// When the faults have ended, it checks the rows against what the callers were told, and the
+/// timers and events against the rows.
 public final class TablesWorkload implements SystemUnderTest.Workload {
 
-  record Running(
-      EmbeddedEngine engine, EmbeddedService<Journal, Step> journal, LongSupplier largest)
-      implements SystemUnderTest.RunningNode {
-    @Override
-    public long largestBatch() {
-      return largest.getAsLong();
-    }
-
-    @Override
-    public Node node() {
-      return engine.node();
-    }
-
-    @Override
-    public long position() {
-      return engine.store().revision();
-    }
-
-    @Override
-    public long digest() {
-      return engine.store().stateHash();
-    }
-  }
-
   private static final int MAX_DELAY_MILLIS = 800;
+  private static final int REMOTE_CALLERS = 3;
   private static final long PATIENCE = 60_000 * MILLI;
 
   private final SimulatedCluster cluster;
   private final EventScheduler scheduler;
   private final RandomGenerator random;
   private final TablesBug bug;
-  private final Capacities capacities;
+  private final TableNodes nodes;
+  private final ClientHost clientHost;
+  private final List<ReplicaClient<Step>> remote = new ArrayList<>();
+  private final List<Step> consumed = new ArrayList<>();
   private final Map<Long, Append> submitted = new HashMap<>();
   private final Map<Long, Step> acknowledged = new TreeMap<>();
   private final Set<Long> rejected = new HashSet<>();
-  private final LongAccumulator largest = new LongAccumulator(Math::max, 0);
+  private String consumerError = "";
   private long unknown;
   private boolean over;
 
@@ -79,71 +56,110 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
     this.scheduler = cluster.scheduler();
     this.random = cluster.random();
     this.bug = bug;
-    this.capacities = new Capacities(random.nextBoolean() ? 2 : 100, 32 << 20, 1);
+    this.nodes =
+        new TableNodes(cluster, new Capacities(random.nextBoolean() ? 2 : 100, 32 << 20, 1));
+    this.clientHost = new ClientHost(cluster);
   }
 
+  /// Each start chooses a release, so there are both upgrades and rollbacks.
   @Override
   public SystemUnderTest.RunningNode start(SystemUnderTest.Parts parts) {
-    RunParameters parameters = cluster.parameters();
-    EngineConfig config =
-        EngineProcess.config(cluster, parts)
-            .withClusterId(SimulatedMachine.CLUSTER)
-            .withRaft(parameters.raft())
-            .withSnapshots(parameters.snapshots())
-            .withPersistence(parameters.persistence())
-            .withDeadline(parameters.deadline());
-    NodeProcess process = parts.process();
-    var service = Journal.service(random, scheduler::now);
-    EmbeddedEngine engine =
-        EmbeddedEngine.builder(config)
-            .service(service)
-            .tuning(
-                new TableServices.Tuning(
-                    capacities, host -> bug.around(host, process, largest::accumulate)))
-            .storage(parts.storage())
-            .transport(parts.transport())
-            .clock(process)
-            .execution(process)
-            .random(random)
-            .addedByOthers()
-            .start();
-    return new Running(engine, engine.service(service), largest::get);
+    Service<?, Step> release =
+        random.nextBoolean()
+            ? Journal.first(random, scheduler::now)
+            : Journal.second(random, scheduler::now);
+    var running =
+        nodes.start(
+            parts, release, (host, unreliable) -> bug.around(host, unreliable, parts.process()));
+    running.service().consume("audit", this::consume);
+    EngineProcess.offerServices(running.engine(), parts, random);
+    return running;
+  }
+
+  private void consume(Event<Step> event) {
+    cluster.coverage().hitIf(event.number() <= consumed.size(), "event consumed again");
+    if (random.nextInt(100) == 0) {
+      throw new IllegalStateException("the other system is down");
+    }
+    if (event.number() == consumed.size() + 1) {
+      consumed.add(event.value());
+    } else if (event.number() > consumed.size()
+        || !consumed.get((int) event.number() - 1).equals(event.value())) {
+      consumerError = "after " + consumed.size() + " events, the consumer got " + event;
+    }
   }
 
   @Override
   public void begin() {
+    String[] endpoints =
+        cluster.machines().values().stream().map(SimulatedMachine::address).toArray(String[]::new);
+    for (int i = 0; i < REMOTE_CALLERS; i++) {
+      remote.add(
+          ReplicaClient.builder(Step.class, endpoints)
+              .deadline(Duration.ofSeconds(3))
+              .loop(clientHost)
+              .connect());
+    }
+    submitLater();
+  }
+
+  private void submitLater() {
     scheduler.in(
         1 + random.nextLong(60 * MILLI),
         () -> {
           if (!over) {
             long delay = random.nextInt(4) == 0 ? random.nextInt(MAX_DELAY_MILLIS) : -1;
-            var unused = submit(cluster.anyone(random), delay, random.nextInt(10) == 0);
-            begin();
+            Append append = append(delay, random.nextInt(10) == 0);
+            if (random.nextBoolean()) {
+              on(cluster.anyone(random), client -> submit(client, append));
+            } else {
+              submit(remote.get(random.nextInt(REMOTE_CALLERS)), append);
+            }
+            submitLater();
           }
         });
   }
 
-  /// Returns the command's id.
-  private long submit(SimulatedMachine machine, long delayMillis, boolean fails) {
+  private Append append(long delayMillis, boolean fails) {
     Append append = new Append(submitted.size() + 1L, delayMillis, fails);
     submitted.put(append.id(), append);
-    on(
-        machine,
-        running -> {
-          var unused =
-              running
-                  .journal
-                  .submitAsync(append)
-                  .whenComplete((step, failure) -> ended(append, step, failure));
-        });
-    return append.id();
+    return append;
   }
 
-  private static void on(SimulatedMachine machine, Consumer<Running> action) {
-    NodeProcess process = machine.process();
-    if (process != null && process.running() instanceof Running running) {
-      machine.run(process, () -> action.accept(running));
-    }
+  private void submit(ServiceClient<Step> client, Append append) {
+    var unused =
+        client
+            .submitAsync(append)
+            .whenComplete(
+                (step, failure) -> {
+                  cluster
+                      .coverage()
+                      .hitIf(
+                          failure == null && client instanceof ReplicaClient,
+                          "remote command succeeded");
+                  ended(append, step, failure);
+                });
+  }
+
+  @SuppressWarnings("unchecked") // both releases have these events
+  private static void on(SimulatedMachine machine, Consumer<ServiceClient<Step>> action) {
+    TableNodes.on(machine, running -> action.accept((ServiceClient<Step>) running.service()));
+  }
+
+  @Override
+  public void cut(SimulatedMachine machine, long duration) {
+    clientHost.cut(machine, duration);
+  }
+
+  @Override
+  public void reset(SimulatedMachine machine) {
+    clientHost.reset(machine);
+  }
+
+  @Override
+  public void heal() {
+    clientHost.heal();
+    nodes.heal();
   }
 
   private void ended(Append append, Step step, Throwable failure) {
@@ -163,7 +179,9 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
 
   @Override
   public boolean isServed() {
-    long id = submit(cluster.someLeader(random), -1, false);
+    Append append = append(-1, false);
+    long id = append.id();
+    on(cluster.someLeader(random), client -> submit(client, append));
     long end = scheduler.now() + 2 * cluster.parameters().electionTimeout();
     while (!acknowledged.containsKey(id) && scheduler.now() < end) {
       scheduler.runUntil(scheduler.now() + 5 * MILLI);
@@ -173,39 +191,59 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
 
   @Override
   public void judge() {
+    scheduler.runUntil(scheduler.now() + 3000 * MILLI); // the deadlines of remote calls
     long end = scheduler.now() + PATIENCE;
     List<Step> rows = List.of();
     while (rows.isEmpty() || pendingTimer(rows) != null) {
       check(scheduler.now() < end, "no rows, or a timer never fired: " + pendingTimer(rows));
       rows = readRows();
-      checkRows(rows);
     }
     List<Step> events = new ArrayList<>();
     on(
         cluster.someLeader(random),
-        running -> running.journal.subscribe(0, event -> events.add(event.value())));
+        client -> client.subscribe(0, event -> events.add(event.value())));
     scheduler.runUntil(scheduler.now() + 1000 * MILLI);
     check(
         events.size() >= rows.size() && events.subList(0, rows.size()).equals(rows),
         "the events differ from the rows");
+    while (consumed.size() < rows.size() && scheduler.now() < end) {
+      scheduler.runUntil(scheduler.now() + 100 * MILLI);
+    }
+    check(consumerError.isEmpty(), consumerError);
+    check(
+        consumed.size() >= rows.size() && consumed.subList(0, rows.size()).equals(rows),
+        "the consumer's events differ from the rows");
     cluster.coverage().hitIf(rows.stream().anyMatch(step -> step.id() < 0), "timer fired");
     cluster.checker().verify();
   }
 
   /// Empty if the read fails.
   private List<Step> readRows() {
-    List<Step> rows = new ArrayList<>();
+    List<Journal.Contents> read = new ArrayList<>();
     scheduler.runUntil(scheduler.now() + MAX_DELAY_MILLIS * MILLI);
     on(
         cluster.someLeader(random),
-        running -> {
-          var unused = running.journal.queryAsync(new Journal.All()).thenAccept(rows::addAll);
+        client -> {
+          var unused = client.queryAsync(new Journal.All()).thenAccept(read::add);
         });
     long end = scheduler.now() + 2 * cluster.parameters().electionTimeout();
-    while (rows.isEmpty() && scheduler.now() < end) {
+    while (read.isEmpty() && scheduler.now() < end) {
       scheduler.runUntil(scheduler.now() + MILLI);
     }
-    return List.copyOf(rows);
+    if (read.isEmpty()) {
+      return List.of();
+    }
+    Journal.Contents contents = read.getFirst();
+    checkRows(contents.steps());
+    long byRelease2 = contents.steps().stream().filter(step -> step.release() == 2).count();
+    check(contents.counted() == contents.steps().size(), "the totals differ from the rows");
+    check(
+        contents.byRelease2() < 0 || contents.byRelease2() == byRelease2,
+        "release 1 has dropped a component");
+    cluster
+        .coverage()
+        .hitIf(contents.byRelease2() > 0 && byRelease2 < contents.counted(), "both releases led");
+    return contents.steps();
   }
 
   private Step pendingTimer(List<Step> rows) {

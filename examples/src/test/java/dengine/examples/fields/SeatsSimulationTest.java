@@ -1,9 +1,9 @@
-package dengine.examples.seats;
+package dengine.examples.fields;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.service.Command;
-import dengine.examples.seats.Seats.Hold;
+import dengine.examples.fields.Seats.Hold;
 import dengine.machine.Service;
 import dengine.testkit.simulation.ClusterSimulation;
 import java.util.logging.Level;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Runs the examples in the README and docs/testing.md that simulate a service and an upgrade.
+/// Runs the examples in docs/testing.md that simulate a service with plain fields and its upgrade.
 @Tag("slow")
 final class SeatsSimulationTest {
   private static final Logger ENGINE = Logger.getLogger("dengine");

@@ -1,0 +1,98 @@
+package dengine.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.api.Client;
+import dengine.api.service.Command;
+import dengine.api.service.ServiceClient;
+import dengine.embedded.EmbeddedService;
+import dengine.embedded.ServiceReplica;
+import dengine.machine.Cell;
+import dengine.machine.Service;
+import dengine.machine.Table;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.integration.IntegrationAutoConfiguration;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
+
+/// An application that defines services with tables.
+class TableServiceTest {
+
+  record Add(long amount) implements Command<Long> {}
+
+  record Added(long total) {}
+
+  record Counter(Cell<Long> total) {}
+
+  record Names(Table<Long, String> byId) {}
+
+  record Visits(EmbeddedService<Counter, Added> counter, Client keys) {}
+
+  record Callers(ServiceClient<Added> counter, ServiceClient<Void> names) {}
+
+  private static final Service<Counter, Added> COUNTER =
+      Service.transactional("counter", Counter.class, Added.class)
+          .command(
+              Add.class,
+              (counter, add, context) -> counter.total.update(0L, total -> total + add.amount));
+
+  @EnableAutoConfiguration(exclude = IntegrationAutoConfiguration.class) // takes a second
+  static class Application {}
+
+  static class Services {
+    @Bean
+    Service<Counter, Added> counter() {
+      return COUNTER;
+    }
+
+    @Bean
+    Service<Names, Void> names() {
+      return Service.transactional("names", Names.class);
+    }
+  }
+
+  private final ApplicationContextRunner runner =
+      new ApplicationContextRunner()
+          .withUserConfiguration(Application.class)
+          .withPropertyValues("dengine.deadline=60s");
+
+  private final ApplicationContextRunner embedded =
+      runner.withPropertyValues("dengine.embedded.temporary=true");
+
+  @Test
+  void eachServiceBeanRunsInTheEngineAndGetsAClient() {
+    embedded
+        .withUserConfiguration(Services.class)
+        .withBean(Visits.class)
+        .withBean(Callers.class)
+        .run(
+            context -> {
+              Visits visits = context.getBean(Visits.class);
+              assertThat(context).doesNotHaveBean(ServiceReplica.class);
+              assertThat(visits.counter.submit(new Add(2))).isEqualTo(2);
+              assertThat(context.getBean(Callers.class).counter.submit(new Add(3))).isEqualTo(5);
+              assertThat(visits.keys.put("k", "v")).isPositive();
+            });
+  }
+
+  @Test
+  void aServiceThatWouldNotRunFailsTheStart() {
+    runner
+        .withUserConfiguration(Services.class)
+        .run(
+            context ->
+                assertThat(context).getFailure().hasMessageContaining("need an embedded engine"));
+    embedded
+        .withUserConfiguration(Services.class)
+        .withBean("plain", Service.class, () -> Service.of("plain", Object::new))
+        .run(context -> assertThat(context).getFailure().hasMessageContaining("plain fields"));
+    embedded
+        .withBean(Service.class, () -> COUNTER)
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasStackTraceContaining("with its type arguments"));
+  }
+}

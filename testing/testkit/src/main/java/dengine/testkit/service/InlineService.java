@@ -1,0 +1,188 @@
+package dengine.testkit.service;
+
+import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceMachine;
+import dengine.machine.service.ServiceMonitor;
+import dengine.machine.service.ServiceSummary;
+import dengine.machine.service.ServiceTypes;
+import dengine.machine.session.Envelope;
+import dengine.tables.SchemaGuard;
+import dengine.tables.guard.Watchdog;
+import dengine.tables.runner.Definition;
+import dengine.tables.runner.FeedRows;
+import dengine.tables.runner.Header;
+import dengine.tables.runner.Reply;
+import dengine.tables.runner.Request;
+import dengine.tables.runner.Runner;
+import dengine.tables.runner.RunnerParts;
+import dengine.tables.schema.Schema;
+import dengine.tables.state.CallRows;
+import dengine.tables.state.Keys;
+import dengine.tables.state.StoredRows;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// One release of a service on an [InlineHost]. Each method returns when the runner is idle. Not
+/// thread-safe.
+final class InlineService<S, E> {
+
+  /// How many timers may fire at one instant, besides those that were pending.
+  private static final long MAX_IMMEDIATE_TIMERS = 100_000;
+
+  private final InlineHost host;
+  private final InlineExecution execution = new InlineExecution();
+  private final RunnerParts<S, E> parts;
+  private final Runner<S, E> runner;
+  private final Consumer<E> subscriber;
+
+  /// Also identifies the test as a caller.
+  private final long term;
+
+  private long commands;
+  private long lastEvent;
+  private boolean isInHandler;
+
+  InlineService(Definition<S, E> service, InlineHost host, Consumer<E> subscriber) {
+    this.host = host;
+    this.subscriber = subscriber;
+    this.parts =
+        new RunnerParts<>(
+            service,
+            host,
+            new ServiceMonitor(service.types()),
+            new Watchdog(),
+            execution,
+            host,
+            ServiceMachine.Capacities.STANDARD);
+    SchemaGuard.require(service, stored(rows -> Schema.decode(rows.get(Keys.of(Keys.SCHEMA)))));
+    this.term = host.nextTerm();
+    this.lastEvent = summary().lastEvent();
+    this.runner = new Runner<>(service.name(), parts);
+    runner.start();
+    settle();
+  }
+
+  ServiceTypes<S, E> types() {
+    return parts.service().types();
+  }
+
+  void requireCurrent() {
+    if (isInHandler) {
+      throw new IllegalStateException("a handler cannot call its own service; use its tables");
+    }
+    if (host.leadingTerm() != term) {
+      throw new IllegalStateException(
+          "this release was replaced; use the tester that deploy has returned");
+    }
+  }
+
+  private <T> T stored(Function<StoredRows, T> read) {
+    try (StoredRows rows = new StoredRows(types().name())) {
+      return read.apply(rows.open(host.rows()));
+    }
+  }
+
+  private ServiceSummary summary() {
+    return stored(Header::read).summary();
+  }
+
+  long pendingTimers() {
+    return summary().timers();
+  }
+
+  Outcome submit(Object command) {
+    requireCurrent();
+    byte[] json = types().encodeCommand(command);
+    List<Reply> replies = new ArrayList<>();
+    commands++;
+    var ticket = new Envelope(0, 1, term, commands, commands, host.appliedIndex());
+    runner.offer(new Request(ticket, json, host.nanoTime() + 1, replies::add));
+    List<InlineHost.Failure> failures = runUntilIdle();
+    return switch (replies.getFirst()) {
+      case Reply.Done(Outcome.Failed failed, long unused) ->
+          new Outcome.Failed(failed.message(), failures.getFirst().cause());
+      case Reply.Done(Outcome outcome, long unused) -> {
+        requireNone(failures);
+        yield outcome;
+      }
+      case Reply.Rejected rejected -> throw rejected.toException();
+      case Reply.Retry unused ->
+          throw new IllegalStateException("the runner has failed; see the log");
+    };
+  }
+
+  Outcome query(String name, Function<? super S, ? extends @Nullable Object> function) {
+    requireCurrent();
+    return stored(
+        rows -> {
+          CallRows call = CallRows.ofQuery(rows);
+          try {
+            return new Outcome.Value(function.apply(parts.service().state().bind(call)));
+          } catch (RuntimeException thrown) {
+            Outcome outcome = parts.outcomeOf("query-failed", name, thrown);
+            var unused = host.takeFailures();
+            return outcome;
+          } finally {
+            call.end();
+          }
+        });
+  }
+
+  void advance(long millis) {
+    requireCurrent();
+    for (long left = millis; left > 0; ) {
+      long step = Math.clamp(runner.millisToNextTimer(), 1, left);
+      host.advance(step);
+      left -= step;
+      settle();
+    }
+  }
+
+  private void settle() {
+    requireNone(runUntilIdle());
+  }
+
+  private static void requireNone(List<InlineHost.Failure> failures) {
+    if (!failures.isEmpty()) {
+      InlineHost.Failure first = failures.getFirst();
+      throw new AssertionError(first.what() + ": " + first.cause(), first.cause());
+    }
+  }
+
+  private List<InlineHost.Failure> runUntilIdle() {
+    long limit = parts.monitor().timersFired() + pendingTimers() + MAX_IMMEDIATE_TIMERS;
+    isInHandler = true;
+    try {
+      for (boolean more = true; more; ) {
+        more = execution.runRound(host);
+        deliverEvents();
+        if (parts.monitor().timersFired() > limit) {
+          throw new AssertionError(
+              ("more than %d timers have fired without any time passing; give a timer that"
+                      + " renews itself a delay")
+                  .formatted(MAX_IMMEDIATE_TIMERS));
+        }
+      }
+    } finally {
+      isInHandler = false;
+    }
+    return host.takeFailures();
+  }
+
+  private void deliverEvents() {
+    for (long last = summary().lastEvent(); lastEvent < last; ) {
+      for (byte[] json : stored(rows -> FeedRows.after(rows, lastEvent, Integer.MAX_VALUE))) {
+        lastEvent++;
+        try {
+          subscriber.accept(types().eventDecoder().decode(json));
+        } catch (IOException unreadable) {
+          throw new AssertionError("an event cannot be decoded again", unreadable);
+        }
+      }
+    }
+  }
+}

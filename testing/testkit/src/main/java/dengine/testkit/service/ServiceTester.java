@@ -1,0 +1,135 @@
+package dengine.testkit.service;
+
+import dengine.api.service.Command;
+import dengine.api.service.Query;
+import dengine.machine.Service;
+import dengine.machine.service.LocalResults;
+import dengine.tables.runner.Definition;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Runs a [transactional service][Service#transactional] in a unit test, with no node, no files and
+/// no threads. Time passes only in [#advance].
+///
+/// ```java
+/// var office = ServiceTester.of(BoxOffice.SERVICE);
+/// office.submit(new Hold("hamlet", 7));
+/// office.advance(Duration.ofMinutes(10));
+/// assertEquals(List.of(new Held(7), new Expired(7)), office.events());
+/// assertEquals(0L, office.<Long>read(state -> state.holds().size()));
+/// ```
+///
+/// It uses the runner and the store of a real node, so types, limits and atomicity are the same.
+/// Only the time limit does not apply, which lets you stop in a debugger. Not thread-safe.
+///
+/// @param <S> the state
+/// @param <E> the events
+public final class ServiceTester<S, E> {
+
+  private static final Instant DEFAULT_START = Instant.parse("2030-01-01T00:00:00Z");
+
+  private final InlineHost host;
+  private final InlineService<S, E> service;
+  private final List<E> events = new ArrayList<>();
+
+  private ServiceTester(Service<S, E> definition, InlineHost host) {
+    this.host = host;
+    this.service = new InlineService<>(Definition.of(definition), host, events::add);
+  }
+
+  /// Starts a service with empty tables, at midnight UTC on 1 January 2030.
+  ///
+  /// @throws IllegalArgumentException if the service has plain fields, or an unsupported type
+  /// @throws IllegalStateException if the engine is on the module path
+  public static <S, E> ServiceTester<S, E> of(Service<S, E> service) {
+    return of(service, DEFAULT_START);
+  }
+
+  /// Like [#of(Service)], at another time of day. It must not be before 1970.
+  public static <S, E> ServiceTester<S, E> of(Service<S, E> service, Instant start) {
+    if (!Service.class.getModule().isExported("dengine.tables", ServiceTester.class.getModule())) {
+      throw new IllegalStateException(
+          "ServiceTester uses internal packages. Run the test on the class path (in Surefire:"
+              + " <useModulePath>false</useModulePath>)");
+    }
+    if (!service.isTransactional()) {
+      throw new IllegalArgumentException(
+          "the service \"%s\" has plain fields; test it with @DengineCluster or ClusterSimulation"
+              .formatted(service.name()));
+    }
+    if (start.isBefore(Instant.EPOCH)) {
+      throw new IllegalArgumentException("start = " + start + ", permitted: 1970 or later");
+    }
+    return new ServiceTester<>(service, new InlineHost(start.toEpochMilli()));
+  }
+
+  /// Runs a command, and then the timers that it has set for now or earlier.
+  ///
+  /// @throws dengine.api.service.CommandRejectedException if the service declined it
+  /// @throws dengine.api.service.ServiceFailedException if the handler has thrown anything else,
+  ///     which is then the cause
+  /// @throws AssertionError if a timer has failed
+  public <R extends @Nullable Object> R submit(Command<R> command) {
+    return LocalResults.resultOf(service.types(), command, service.submit(command));
+  }
+
+  /// Runs a query. It fails as a command does.
+  public <R extends @Nullable Object> R query(Query<R> query) {
+    service.types().requireQuery(query);
+    var function = Objects.requireNonNull(service.types().parts.queries.get(query.getClass()));
+    String name = query.getClass().getSimpleName();
+    return LocalResults.valueOf(service.query(name, state -> function.apply(state, query)));
+  }
+
+  /// Runs any function on the tables, as a query. It must not return a table or a lazy stream.
+  public <T extends @Nullable Object> T read(Function<? super S, T> function) {
+    return LocalResults.valueOf(service.query("read", function));
+  }
+
+  /// Lets time pass, in whole milliseconds. Each timer fires when it is due, and its handler sees
+  /// that time.
+  ///
+  /// @throws AssertionError if a timer fails. Time stops there, and the timer is retried later
+  public void advance(Duration by) {
+    if (by.isNegative()) {
+      throw new IllegalArgumentException("by = " + by + ", permitted: 0 or more");
+    }
+    service.advance(by.toMillis());
+  }
+
+  /// The time that handlers see as `context.now()`.
+  public Instant now() {
+    return Instant.ofEpochMilli(host.wallMillis());
+  }
+
+  /// All events that this release has published, oldest first.
+  public List<E> events() {
+    return List.copyOf(events);
+  }
+
+  /// The number of timers that have yet to fire.
+  public long pendingTimers() {
+    return service.pendingTimers();
+  }
+
+  /// Replaces this release with a later or an earlier one, which gets the same rows and timers.
+  /// This tester can no longer be used then.
+  ///
+  /// @throws dengine.engine.spi.StorageException.Inconsistent if a node would not start with that
+  ///     release, which leaves this one in place
+  /// @throws IllegalArgumentException if it has another name
+  public <T, F> ServiceTester<T, F> deploy(Service<T, F> release) {
+    service.requireCurrent();
+    if (!release.name().equals(service.types().name())) {
+      throw new IllegalArgumentException(
+          "the release is named \"%s\" instead of \"%s\", so it would start with empty tables"
+              .formatted(release.name(), service.types().name()));
+    }
+    return new ServiceTester<>(release, host);
+  }
+}

@@ -1,0 +1,64 @@
+package dengine.testkit.simulation.workload;
+
+import dengine.machine.Context;
+import java.time.Duration;
+import java.time.Instant;
+
+/// The context of a handler for which time passes faster than in the simulation.
+///
+/// @param setsTimers false at the end of a run, so that timers that renew themselves come to rest
+record FastContext<E>(Context<E> real, long speed, boolean setsTimers) implements Context<E> {
+
+  /// When simulated clocks start. Both times of day are equal then.
+  private static final Instant START = Instant.ofEpochSecond(1_700_000_000);
+
+  @Override
+  public long index() {
+    return real.index();
+  }
+
+  @Override
+  public Instant now() {
+    return real.now().isBefore(START)
+        ? real.now()
+        : START.plus(Duration.between(START, real.now()).multipliedBy(speed));
+  }
+
+  @Override
+  public int version() {
+    return real.version();
+  }
+
+  @Override
+  public void publish(E event) {
+    real.publish(event);
+  }
+
+  @Override
+  public void schedule(String id, Duration delay, Record timer) {
+    real.schedule(id, slowed(delay), timer);
+    cancelAtTheEnd(id);
+  }
+
+  @Override
+  public void scheduleAt(String id, Instant time, Record timer) {
+    real.scheduleAt(id, START.plus(slowed(Duration.between(START, time))), timer);
+    cancelAtTheEnd(id);
+  }
+
+  /// Rounds up, so that no timer is early.
+  private Duration slowed(Duration time) {
+    return time.minusNanos(1).dividedBy(speed).plusNanos(1);
+  }
+
+  private void cancelAtTheEnd(String id) {
+    if (!setsTimers) {
+      real.cancel(id);
+    }
+  }
+
+  @Override
+  public void cancel(String id) {
+    real.cancel(id);
+  }
+}
