@@ -70,7 +70,7 @@ final class MoveToTablesTest {
     }
 
     assertThatThrownBy(EmbeddedEngine.builder(config(directory)).service(NewSeats.SERVICE)::start)
-        .hasMessageContaining("seats");
+        .hasMessageContaining("Nothing was changed");
     try (var old = ServiceReplica.start(config(directory), Seats.SERVICE)) {
       assertThat(old.<Integer>read(seats -> seats.held.size())).isOne();
     }

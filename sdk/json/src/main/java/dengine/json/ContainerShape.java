@@ -215,6 +215,8 @@ record ContainerShape(
       if (!Containers.isImmutable(value)) {
         visit.mutable(value);
       }
+    } else if (dialect == Dialect.ROW) {
+      Containers.requireSameOrder(value, sample);
     } else if (dialect != Dialect.RELEASED && Containers.isSorted(sample)) {
       Containers.requireSameComparator(value, sample);
     }

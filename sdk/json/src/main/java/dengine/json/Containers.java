@@ -19,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -129,6 +130,17 @@ final class Containers {
       }
     }
     requireSameComparator(value, restored);
+  }
+
+  /// Fails if the copy of a row's container would have another order, or other keys that are equal.
+  static void requireSameOrder(Object value, Object restored) throws JsonException {
+    if (comparator(value) != null
+        || (value instanceof Queue && isSorted(value) && !isSorted(restored))) {
+      throw new JsonException(
+          ("a row cannot keep the ordering of this %s; store a list, or use a table whose keys"
+                  + " have that order")
+              .formatted(value.getClass().getName()));
+    }
   }
 
   /// Comparators have no useful `equals`, so this compares their classes.

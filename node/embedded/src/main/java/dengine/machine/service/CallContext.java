@@ -1,5 +1,7 @@
 package dengine.machine.service;
 
+import dengine.json.Json;
+import dengine.json.Mutability;
 import dengine.machine.Context;
 import java.io.IOException;
 import java.time.Duration;
@@ -77,6 +79,9 @@ public final class CallContext<E> implements Context<E> {
   public void publish(E event) {
     requireIntroduced(Objects.requireNonNull(event, "event"));
     byte[] json = ServiceTypes.encode(types.events(), event, "event");
+    if (!isCompared() && Mutability.mayChange(event)) {
+      requireReadable(types.events(), json, "event"); // or it would block every consumer
+    }
     add(new Publish(json, isCompared() ? types.events().digest(event) : 0), json.length);
   }
 
@@ -107,11 +112,8 @@ public final class CallContext<E> implements Context<E> {
     }
     requireIntroduced(timer);
     byte[] json = ServiceTypes.encode(types.timers, timer, "timer");
-    try {
-      var unused = types.timers.decode(json); // or it would stop every node when it is due
-    } catch (IOException failure) {
-      throw new IllegalArgumentException("the timer cannot be decoded again: " + failure, failure);
-    }
+    requireReadable(types.timers, json, "timer"); // or it would stop every node when it is due
+
     long digest = (types.timers.digest(timer) * 31 + id.hashCode()) * 31 + due;
     add(new Schedule(new Timer(id, byWallClock, due, json), digest), id.length() + json.length);
   }
@@ -119,6 +121,15 @@ public final class CallContext<E> implements Context<E> {
   @Override
   public void cancel(String id) {
     add(new Cancel(id, id.hashCode()), id.length());
+  }
+
+  private static void requireReadable(Json<?> format, byte[] json, String kind) {
+    try {
+      var unused = format.decode(json);
+    } catch (IOException failure) {
+      throw new IllegalArgumentException(
+          "the " + kind + " cannot be decoded again: " + failure, failure);
+    }
   }
 
   private void requireIntroduced(Object value) {

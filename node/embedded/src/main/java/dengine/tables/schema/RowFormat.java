@@ -1,6 +1,7 @@
 package dengine.tables.schema;
 
 import dengine.json.Components;
+import dengine.json.Mutability;
 import dengine.json.RowJson;
 import dengine.json.SchemaPaths;
 import dengine.json.StoredNames;
@@ -58,9 +59,14 @@ public final class RowFormat {
     byte[] json;
     try {
       json = formats.getLast().encode(Objects.requireNonNull(row, "row"), unknown, predecessor);
+      if (Mutability.mayChange(row)) {
+        var unused = formats.getLast().decode(json, 0, null, false);
+      }
     } catch (IOException failure) {
       throw new IllegalArgumentException(
-          "a row of \"%s\" cannot be encoded: %s".formatted(table, failure.getMessage()), failure);
+          "a row of \"%s\" cannot be encoded and read again: %s"
+              .formatted(table, failure.getMessage()),
+          failure);
     }
     if (json.length > MAX_BYTES) {
       throw new IllegalArgumentException(

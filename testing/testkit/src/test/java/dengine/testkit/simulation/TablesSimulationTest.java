@@ -64,7 +64,7 @@ final class TablesSimulationTest {
   @CsvSource({
     "NO_CONDITION_ON_THE_HEAD, not serial|not stored|applied but rejected",
     "RESPONSE_BEFORE_COMMIT, not stored|not serial",
-    "PENDING_WRITES_KEPT, not serial|totals differ",
+    "PENDING_WRITES_KEPT, not serial|not stored|totals differ",
     "RESULT_APART_FROM_ROWS, applied twice"
   })
   @Tag("slow")

@@ -303,7 +303,8 @@ public final class SimulatedMachine {
     cluster.checker().verify();
     if (in.hasStopped() && !in.isExpectedToStop() && !isExplained(in.cause())) {
       throw new Violation(
-          "node " + id + " stopped itself though nothing is wrong with its disk", in.cause());
+          "node " + id + " stopped itself though nothing is wrong with its disk: " + in.cause(),
+          in.cause());
     }
     if (!in.isAlive() && in == process) {
       if (in.hasStopped()) {

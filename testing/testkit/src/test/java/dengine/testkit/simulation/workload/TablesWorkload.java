@@ -61,11 +61,11 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
     this.clientHost = new ClientHost(cluster);
   }
 
-  /// Each start chooses a release, so there are both upgrades and rollbacks.
+  /// Once release 1 has served, each start chooses a release, so there are upgrades and rollbacks.
   @Override
   public SystemUnderTest.RunningNode start(SystemUnderTest.Parts parts) {
     Service<?, Step> release =
-        random.nextBoolean()
+        acknowledged.isEmpty() || random.nextBoolean()
             ? Journal.first(random, scheduler::now)
             : Journal.second(random, scheduler::now);
     var running =
