@@ -22,6 +22,7 @@ import dengine.storage.PartsTransferTarget;
 import dengine.storage.SegmentHeaderTarget;
 import dengine.storage.SnapshotTarget;
 import dengine.storage.VoteTarget;
+import dengine.tables.TablesTarget;
 import java.util.List;
 
 /// The list of all fuzz targets.
@@ -43,6 +44,7 @@ final class Targets {
           new StateTarget(),
           new ReplicaHeaderTarget(),
           new ServiceTarget(),
+          new TablesTarget(),
           new JsonTarget(),
           new PacketTarget(),
           new HandshakeTarget(),
