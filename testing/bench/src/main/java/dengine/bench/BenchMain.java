@@ -11,6 +11,7 @@ import dengine.bench.suite.FailoverCommand;
 import dengine.bench.suite.HeapUsage;
 import dengine.bench.suite.RestartCommand;
 import dengine.bench.suite.ServerThroughput;
+import dengine.bench.tables.TablesCommand;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -35,6 +36,7 @@ import picocli.CommandLine.ScopeType;
       EtcdCommand.class,
       HistoryCommand.class,
       ScaleCommand.class,
+      TablesCommand.class,
       FailoverCommand.class,
       RestartCommand.class
     })

@@ -1,0 +1,63 @@
+package dengine.bench.tables;
+
+import dengine.api.service.Command;
+import dengine.api.service.Query;
+import dengine.fixtures.load.ClosedLoop;
+import dengine.machine.Service;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+
+/// The commands of the benchmarks' bank, and its version with plain fields, which uses only the API
+/// of release 0.4.0.
+final class Accounts {
+
+  record Account(String owner, long balance) {
+    Account plus(long amount) {
+      return new Account(owner, balance + amount);
+    }
+  }
+
+  record Open(int from, int count) implements Command<Void> {}
+
+  record Transfer(String from, String to, long amount) implements Command<Long> {}
+
+  record Count() implements Query<Long> {}
+
+  static final Service<Accounts, Void> WITH_FIELDS =
+      Service.of("bank", Accounts::new)
+          .action(Open.class, (bank, open, _) -> open(open, bank.byName::put))
+          .command(Transfer.class, (bank, transfer, _) -> bank.transfer(transfer))
+          .query(Count.class, (bank, _) -> (long) bank.byName.size());
+
+  private final Map<String, Account> byName = new HashMap<>();
+
+  /// Names sort as their numbers do.
+  static String name(int number) {
+    return "account-" + (100_000_000 + number);
+  }
+
+  static void open(Open open, BiConsumer<String, Account> put) {
+    for (int number = open.from; number < open.from + open.count; number++) {
+      put.accept(name(number), new Account("owner " + number, 1_000_000));
+    }
+  }
+
+  /// A transfer between two different accounts.
+  static Transfer random(ClosedLoop.Caller caller, int accounts) {
+    int from = caller.random(accounts);
+    return new Transfer(name(from), name((from + 1 + caller.random(accounts - 1)) % accounts), 1);
+  }
+
+  private long transfer(Transfer transfer) {
+    var _ = change(transfer.to, transfer.amount);
+    return change(transfer.from, -transfer.amount).balance;
+  }
+
+  private Account change(String name, long amount) {
+    Account changed = Objects.requireNonNull(byName.get(name)).plus(amount);
+    byName.put(name, changed);
+    return changed;
+  }
+}

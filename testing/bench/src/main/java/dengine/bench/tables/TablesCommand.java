@@ -1,0 +1,241 @@
+package dengine.bench.tables;
+
+import dengine.bench.cluster.BenchCluster;
+import dengine.bench.etcd.EtcdCluster;
+import dengine.bench.measure.BenchOptions;
+import dengine.bench.measure.Comparison;
+import dengine.bench.measure.Report;
+import dengine.bench.measure.Sample;
+import dengine.client.ReplicaClient;
+import dengine.fixtures.TestPorts;
+import dengine.fixtures.load.ClosedLoop;
+import dengine.fixtures.process.Launcher;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.DoubleSummaryStatistics;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// Measures transfers between the accounts of a transactional service.
+@Command(
+    name = "tables",
+    description = "Services with tables, vs plain fields, puts and etcd's STM.")
+public final class TablesCommand implements Callable<Integer> {
+
+  private static final int ACCOUNTS = 100_000;
+  private static final int STALL_ROWS = 1_000_000;
+  private static final int RESTARTS = 3;
+
+  enum Work {
+    /// Callers in the nodes' process, compared with a service with a `HashMap`.
+    LOCAL,
+    /// Remote callers, compared with etcd.
+    STM,
+    /// The longest call during snapshots, compared with puts.
+    STALL,
+    /// Restart time and memory of one RocksDB node, at a tenth of the rows and at all of them.
+    SIZE,
+    /// A table on RocksDB that is used as a queue.
+    QUEUE
+  }
+
+  @Mixin BenchOptions options = new BenchOptions();
+
+  @Option(names = "--work", paramLabel = "KIND", split = ",", description = "What is measured.")
+  List<Work> work = List.of(Work.LOCAL);
+
+  @Option(
+      names = "--baseline",
+      paramLabel = "DIRECTORY",
+      description = "The jars of another build, to run the service with plain fields.")
+  @Nullable Path baseline;
+
+  @Option(names = "--etcd", paramLabel = "PROGRAM", description = "The etcd server, for `stm`.")
+  @Nullable Path etcd;
+
+  @Option(
+      names = "--stm",
+      paramLabel = "PROGRAM",
+      description = "The build of testing/etcd-clients/go-client/stm, for `stm`.")
+  @Nullable Path stm;
+
+  @Option(names = "--rows", paramLabel = "N", description = "The larger table of `size`.")
+  int rows = 20_000_000;
+
+  private final Report report = new Report("testing/bench/run tables");
+
+  /// For picocli.
+  public TablesCommand() {}
+
+  @Override
+  public Integer call() throws Exception {
+    if (work.contains(Work.STM) && (etcd == null || stm == null)) {
+      System.err.println("stm needs both --etcd and --stm");
+      return 64;
+    }
+    for (Work each : work) {
+      Path directory = Files.createTempDirectory(options.dir(), "dengine-bench-");
+      try {
+        switch (each) {
+          case LOCAL -> local(directory);
+          case STM -> remote(directory);
+          case STALL -> stall(directory);
+          case SIZE -> size(directory);
+          case QUEUE -> queue(directory);
+        }
+      } finally {
+        BenchCluster.delete(directory);
+      }
+    }
+    report.finish(null);
+    return 0;
+  }
+
+  private static String addresses(int nodes) {
+    return Stream.generate(TestPorts::address).limit(nodes).collect(Collectors.joining(","));
+  }
+
+  private static BankProcess threeNodes(String classPath, String kind, Path directory) {
+    return BankProcess.start(
+        classPath, "4g", kind, "memory", directory.toString(), addresses(3), "1,2,3");
+  }
+
+  private void local(Path directory) throws Exception {
+    String earlier = baseline == null ? "" : baseline.toRealPath() + "/*:";
+    try (var fields = threeNodes(earlier, "fields", directory.resolve("fields"));
+        var tables = threeNodes("", "tables", directory.resolve("tables"))) {
+      List.of(fields, tables).forEach(side -> side.order("open 0 " + ACCOUNTS));
+      for (String caller :
+          List.of("leader 100", "leader 1000", "leader 1", "follower 1", "follower 100")) {
+        String[] parts = caller.split(" ", -1);
+        int inFlight = Integer.parseInt(parts[1]);
+        report.add(
+            "%d in flight on the %s".formatted(inFlight, parts[0]),
+            new Comparison()
+                .add("fields", fields.load(parts[0], inFlight, ACCOUNTS))
+                .add("tables", tables.load(parts[0], inFlight, ACCOUNTS))
+                .run(options));
+      }
+    }
+  }
+
+  private void remote(Path directory) throws Exception {
+    String addresses = addresses(3);
+    List<BankProcess> nodes =
+        Stream.of("1", "2", "3")
+            .map(
+                id ->
+                    BankProcess.start(
+                        "", "2g", "tables", "memory", directory.toString(), addresses, id))
+            .toList();
+    try (var servers = new EtcdCluster(Objects.requireNonNull(etcd), directory);
+        var other =
+            new BankProcess(
+                Launcher.program(String.valueOf(stm), servers.leader()).inheritErrors().start());
+        var client = ReplicaClient.builder(addresses).deadline(BenchCluster.PATIENCE).connect()) {
+      List.of(nodes.getFirst(), other).forEach(side -> side.order("open 0 " + ACCOUNTS));
+      for (int accounts : new int[] {ACCOUNTS, 10}) {
+        ClosedLoop loop =
+            ClosedLoop.futures(
+                100, caller -> client.submitAsync(Accounts.random(caller, accounts)));
+        report.add(
+            "100 remote callers, %,d accounts".formatted(accounts),
+            new Comparison()
+                .add("etcd", other.load("transfer", 100, accounts))
+                .add("tables", time -> Sample.timed(loop, time, () -> Duration.ZERO))
+                .run(options));
+      }
+    } finally {
+      nodes.forEach(BankProcess::close);
+    }
+  }
+
+  private void stall(Path directory) {
+    try (var puts = threeNodes("", "tables", directory.resolve("puts"));
+        var tables = threeNodes("", "tables", directory.resolve("tables"))) {
+      var _ = puts.order("fill " + STALL_ROWS);
+      var _ = tables.order("open 0 " + STALL_ROWS);
+      DoubleSummaryStatistics ofPuts = new DoubleSummaryStatistics();
+      DoubleSummaryStatistics ofTables = new DoubleSummaryStatistics();
+      for (int round = -1; round < options.slots(); round++) {
+        Duration time = round < 0 ? options.warmUp() : options.slot();
+        double put = puts.run("put+snapshots", 100, STALL_ROWS, time).longestMillis();
+        double transfer = tables.run("transfer+snapshots", 100, STALL_ROWS, time).longestMillis();
+        if (round >= 0) {
+          ofPuts.accept(put);
+          ofTables.accept(transfer);
+        }
+      }
+      report.add("longest put during snapshots", ofPuts.getMax(), "ms");
+      report.add("longest transfer during snapshots", ofTables.getMax(), "ms");
+      report.add("ratio of the slots' longest calls", ofTables.getSum() / ofPuts.getSum(), "times");
+    }
+  }
+
+  private static BankProcess onRocksDb(Path directory, String address) {
+    return BankProcess.start("", "1g", "tables", "rocksdb", directory.toString(), address, "1");
+  }
+
+  private void size(Path directory) throws IOException {
+    String address = addresses(1);
+    int stored = 0;
+    for (int total : new int[] {rows / 10, rows}) {
+      try (var node = onRocksDb(directory, address)) {
+        var _ = node.order("open " + stored + " " + total);
+        report.add(
+            "%,d rows: memory after the load".formatted(total), node.residentMegabytes(), "MB");
+      }
+      stored = total;
+      double[] seconds = new double[RESTARTS];
+      for (int i = 0; i < RESTARTS; i++) {
+        seconds[i] = restart(directory, address, total, i == RESTARTS - 1);
+      }
+      report.add(
+          "%,d rows: restart after a kill".formatted(total), Comparison.median(seconds), "s");
+    }
+  }
+
+  /// Returns the seconds until the first query. Transfers follow, so that the next restart has a
+  /// log to replay.
+  private double restart(Path directory, String address, int total, boolean reports)
+      throws IOException {
+    long start = System.nanoTime();
+    try (var node = onRocksDb(directory, address)) {
+      String count = node.order("count");
+      double seconds = (System.nanoTime() - start) / 1e9;
+      if (!count.equals(String.valueOf(total))) {
+        throw new IllegalStateException(count + " rows instead of " + total);
+      }
+      Sample transfers = node.run("transfer", 100, total, options.slot()).sample();
+      if (reports) {
+        report.add(
+            "%,d rows: transfers after a restart".formatted(total),
+            transfers.perSecond(),
+            "per second");
+        report.add("%,d rows: memory after them".formatted(total), node.residentMegabytes(), "MB");
+      }
+      return seconds;
+    }
+  }
+
+  private void queue(Path directory) {
+    try (var node = onRocksDb(directory, addresses(1))) {
+      var _ = node.order("open 0 " + ACCOUNTS);
+      for (int slot = 1; slot <= options.slots(); slot++) {
+        report.add(
+            "queue, slot " + slot,
+            node.run("rotate", 100, ACCOUNTS, options.slot()).sample().perSecond(),
+            "per second");
+      }
+    }
+  }
+}

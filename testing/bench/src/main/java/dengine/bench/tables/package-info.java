@@ -1,0 +1,5 @@
+/// Benchmarks of transactional services.
+@NullMarked
+package dengine.bench.tables;
+
+import org.jspecify.annotations.NullMarked;
