@@ -211,6 +211,11 @@ replicas() {
   testing/deployments/check-replicas
 }
 
+# A transactional service on both stores, through leader kills, a wiped disk, three releases, a full quota and a restore.
+tables() {
+  testing/deployments/check-tables
+}
+
 # Five Spring Boot processes with the same properties give locks to remote workers, while they fail and grow in number.
 embedded-cluster() {
   testing/deployments/check-embedded-cluster
