@@ -35,7 +35,8 @@ record Shop(Table<Long, Order> orders, Table<Long, String> stock) {
 
     Api.Line line(long id) {
       return new Api.Line(
-          id, price, // releases 1 2
+          id, // in all
+          price, // releases 1 2
           cents, // releases 3
           null, // releases 1
           note, // releases 2 3

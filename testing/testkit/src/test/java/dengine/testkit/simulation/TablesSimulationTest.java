@@ -62,7 +62,7 @@ final class TablesSimulationTest {
 
   @ParameterizedTest
   @CsvSource({
-    "NO_CONDITION_ON_THE_HEAD, not serial|not stored|applied but rejected",
+    "NO_CONDITION_ON_THE_HEAD, not serial|not stored|applied but rejected|events differ",
     "RESPONSE_BEFORE_COMMIT, not stored|not serial",
     "PENDING_WRITES_KEPT, not serial|not stored|totals differ",
     "RESULT_APART_FROM_ROWS, applied twice"
