@@ -6,6 +6,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +16,12 @@ final class DataClass {
 
   private static final String MARKER = "kotlin.jvm.internal.DefaultConstructorMarker";
 
+  /// The only instance of a Kotlin `object`; null for a data class.
+  private final @Nullable Object singleton;
+
   private final Class<?>[] types;
-  private final Constructor<?> primary;
+  /// Null for an `object`.
+  private final @Nullable Constructor<?> primary;
 
   /// Also takes bit masks of the absent parameters, and a marker. Null if there are no defaults.
   private final @Nullable Constructor<?> withDefaults;
@@ -42,7 +47,9 @@ final class DataClass {
         extended = candidate;
       }
     }
-    if (exact == null || hasComponent(type, types.length + 1) || !exact.trySetAccessible()) {
+    singleton = isObject(type) ? instanceOf(type) : null;
+    if (singleton == null
+        && (exact == null || hasComponent(type, types.length + 1) || !exact.trySetAccessible())) {
       throw new IllegalArgumentException(
           type.getName() + " needs a public constructor that takes exactly its stored properties");
     }
@@ -50,11 +57,37 @@ final class DataClass {
     withDefaults = extended;
   }
 
-  /// Whether a class has the methods that Kotlin generates for a data class.
+  /// Whether a class is a Kotlin `object` without properties, such as a variant of a sealed
+  /// interface.
+  private static boolean isObject(Class<?> type) {
+    Field[] fields =
+        Stream.of(type.getDeclaredFields())
+            .filter(field -> !field.getName().startsWith("$"))
+            .toArray(Field[]::new);
+    return fields.length == 1
+        && fields[0].getName().equals("INSTANCE")
+        && Modifier.isStatic(fields[0].getModifiers())
+        && Stream.of(type.getAnnotations())
+            .anyMatch(one -> one.annotationType().getName().equals("kotlin.Metadata"));
+  }
+
+  private static Object instanceOf(Class<?> type) {
+    try {
+      Field instance = type.getDeclaredField("INSTANCE");
+      boolean unused = instance.trySetAccessible();
+      return Objects.requireNonNull(instance.get(null));
+    } catch (ReflectiveOperationException inaccessible) {
+      throw new IllegalArgumentException(type.getName() + " must be public", inaccessible);
+    }
+  }
+
+  /// Whether a class has the methods that Kotlin generates for a data class, or is an `object`.
   static boolean is(Class<?> type) {
-    return Modifier.isFinal(type.getModifiers())
-        && hasComponent(type, 1)
-        && Stream.of(type.getDeclaredMethods()).anyMatch(one -> one.getName().startsWith("copy"));
+    return isObject(type)
+        || (Modifier.isFinal(type.getModifiers())
+            && hasComponent(type, 1)
+            && Stream.of(type.getDeclaredMethods())
+                .anyMatch(one -> one.getName().startsWith("copy")));
   }
 
   /// Kotlin adds a suffix to the name if the property is internal, or has a value class.
@@ -74,6 +107,9 @@ final class DataClass {
   }
 
   Object create(@Nullable Object[] values) throws ReflectiveOperationException {
+    if (singleton != null) {
+      return singleton;
+    }
     int[] absent = new int[masks()];
     @Nullable Object[] arguments = values.clone();
     for (int i = 0; i < values.length; i++) {
@@ -83,7 +119,7 @@ final class DataClass {
       }
     }
     if (withDefaults == null) {
-      return primary.newInstance(arguments);
+      return Objects.requireNonNull(primary).newInstance(arguments);
     }
     arguments = Arrays.copyOf(arguments, values.length + absent.length + 1);
     for (int i = 0; i < absent.length; i++) {
