@@ -73,7 +73,7 @@ func run(client *clientv3.Client, inFlight, accounts int, duration time.Duration
 	elapsed := time.Since(start)
 	all := slices.Concat(byCaller...)
 	slices.Sort(all)
-	fmt.Printf("%d %d %d %d\n", len(all), elapsed, all[len(all)*99/100], all[len(all)-1])
+	fmt.Printf("=> %d %d %d %d\n", len(all), elapsed, all[len(all)*99/100], all[len(all)-1])
 }
 
 func main() {
@@ -83,7 +83,7 @@ func main() {
 		var first, second, millis int
 		if _, err := fmt.Sscanf(orders.Text(), "open %d %d", &first, &second); err == nil {
 			open(client, first, second)
-			fmt.Println("opened")
+			fmt.Println("=> opened")
 			continue
 		}
 		_, err := fmt.Sscanf(orders.Text(), "transfer %d %d %d", &first, &second, &millis)

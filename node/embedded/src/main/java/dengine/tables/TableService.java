@@ -1,5 +1,6 @@
 package dengine.tables;
 
+
 import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
@@ -87,12 +88,15 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   }
 
   private List<byte[]> eventsAfter(long position, int count) {
-    try {
-      return stored(rows -> FeedRows.after(rows, position, count));
-    } catch (ClusterUnavailableException discarded) {
-      hasWaitingReaders.set(true);
-      return List.of();
+    // The second attempt covers a state that returns before the flag is set.
+    for (int attempt = 1; attempt <= 2; attempt++) {
+      try {
+        return stored(rows -> FeedRows.after(rows, position, count));
+      } catch (ClusterUnavailableException discarded) {
+        hasWaitingReaders.set(true);
+      }
     }
+    return List.of();
   }
 
   /// Reads from this node's store as it is.

@@ -8,6 +8,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.KeyRange;
 import dengine.api.RangeQuery;
 import dengine.api.service.Command;
+import dengine.api.service.ServiceClient;
 import dengine.api.service.ServiceFailedException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedService;
@@ -65,6 +66,10 @@ final class OrdinaryMistakesTest {
   record Names(Table<String, String> byId) {}
 
   interface Old {
+    record Ticket(String id) {}
+
+    record Issue() implements Command<Ticket> {}
+
     enum Fare {
       ECONOMY
     }
@@ -75,6 +80,10 @@ final class OrdinaryMistakesTest {
   }
 
   interface New {
+    record Ticket(String id, int price) {}
+
+    record Issue() implements Command<Ticket> {}
+
     enum Fare {
       ECONOMY,
       FIRST
@@ -292,6 +301,34 @@ final class OrdinaryMistakesTest {
       assertThat(node.store().history().size()).isLessThanOrEqualTo(2);
       assertThat(node.client().query(RangeQuery.of(KeyRange.prefix("key")).at(first)).entries())
           .hasSize(1);
+    }
+  }
+
+  @Test
+  void anOldNodeReadsTheEventsAndResultsOfANewLeader() {
+    var old =
+        Service.transactional("names", Names.class, Old.Ticket.class)
+            .command(Old.Issue.class, (names, issue, context) -> new Old.Ticket("old"));
+    var next =
+        Service.transactional("names", Names.class, New.Ticket.class)
+            .command(
+                New.Issue.class,
+                (names, issue, context) -> {
+                  context.publish(new New.Ticket("new", 7));
+                  return new New.Ticket("new", 7);
+                });
+    try (var cluster = new TablesCluster(directory, 3).startAll(old)) {
+      cluster.start(3, next);
+      cluster.elect(3);
+      for (ServiceClient<Old.Ticket> caller :
+          List.of(
+              cluster.node(1).service(old), cluster.connect(cluster.builder(Old.Ticket.class)))) {
+        List<Old.Ticket> events = new CopyOnWriteArrayList<>();
+        caller.subscribe(event -> events.add(event.value()));
+
+        assertThat(caller.submit(new Old.Issue())).isEqualTo(new Old.Ticket("new"));
+        await().atMost(TablesCluster.PATIENCE).until(() -> events.contains(new Old.Ticket("new")));
+      }
     }
   }
 }

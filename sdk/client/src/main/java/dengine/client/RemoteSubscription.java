@@ -141,7 +141,7 @@ final class RemoteSubscription<E> implements Subscription {
 
   private E decode(EventPage.Event event) {
     try {
-      return source.events().decode(event.getValueBytes().toByteArray());
+      return source.events().decodeResponse(event.getValueBytes().toByteArray());
     } catch (IOException failure) {
       throw new UncheckedIOException(
           "event %d does not match this client's classes: %s"

@@ -74,7 +74,7 @@ final class ServiceFormats {
 
     private @Nullable Object decode(byte[] json) {
       try {
-        return results.decode(json);
+        return results.decodeResponse(json);
       } catch (IOException failure) {
         String why = "its result does not match this client's classes: " + failure.getMessage();
         throw isCommand

@@ -83,10 +83,21 @@ public final class Json<T extends @Nullable Object> {
   }
 
   /// Decodes exactly one value. The bytes may come from an untrusted caller.
-  @SuppressWarnings({"unchecked", "NullAway"}) // the shape is that of T, which may be nullable
   public T decode(byte[] utf8) throws IOException {
+    return decode(utf8, false);
+  }
+
+  /// Decodes a result or an event, which another release may have written. A record may have
+  /// additional components, provided that it has all known ones.
+  public T decodeResponse(byte[] utf8) throws IOException {
+    return decode(utf8, true);
+  }
+
+  @SuppressWarnings({"unchecked", "NullAway"}) // the shape is that of T, which may be nullable
+  private T decode(byte[] utf8, boolean isResponse) throws IOException {
     try {
       JsonInput in = JsonInput.of(dialect, utf8);
+      in.isResponse = isResponse;
       Object value = nullable ? in.value(shape) : shape.read(in);
       in.end();
       return (T) value;

@@ -42,6 +42,9 @@ final class JsonInput {
   private int depth;
   private @Nullable BiConsumer<Object, String> unknownListener;
 
+  /// Whether records may have additional components; see [Json#decodeResponse].
+  boolean isResponse;
+
   private JsonInput(Dialect dialect, @Nullable Reader source, char[] buffer, int limit) {
     this.dialect = dialect;
     this.source = source;

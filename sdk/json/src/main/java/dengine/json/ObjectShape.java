@@ -1,7 +1,9 @@
 package dengine.json;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -83,7 +85,7 @@ final class ObjectShape implements Shape {
       }
     }
     Object created = access.create(values);
-    if (unknown != null && !unknown.isEmpty()) {
+    if (unknown != null) {
       in.foundUnknown(created, unknown.toString());
     }
     return created;
@@ -175,13 +177,15 @@ final class ObjectShape implements Shape {
   private @Nullable Object[] readFields(JsonInput in, @Nullable StringBuilder unknown)
       throws IOException {
     @Nullable Object[] values = access.absent();
+    String added = null;
     for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
       int start = in.offset();
       String name = in.name();
       int index = indexes.getOrDefault(name, UNKNOWN);
       if (index < 0) {
         if (in.dialect() != Dialect.ROW) {
-          skipUnknown(name, in);
+          String skipped = skipUnknown(name, in);
+          added = added == null ? skipped : added;
         } else {
           in.skipValue();
           if (unknown != null && index == UNKNOWN) {
@@ -200,18 +204,39 @@ final class ObjectShape implements Shape {
         throw problem.in(member.location());
       }
     }
+    if (added != null && Arrays.asList(values).contains(Members.Mark.ABSENT)) {
+      throw unknownField(added); // it may have been renamed
+    }
     return values;
   }
 
-  /// Ignoring a value that another node understands would let the replicas diverge.
-  private void skipUnknown(String name, JsonInput in) throws IOException {
-    if (!in.skipDefault()) {
-      throw new JsonException(
-          "unknown field %s; %s has %s"
-              .formatted(
-                  JsonException.quote(name),
-                  type.getSimpleName(),
-                  members.stream().map(Member::name).toList()));
+  /// Ignoring a value that another node understands would let the replicas diverge, so only a
+  /// response may have one.
+  ///
+  /// @return the name if its value was not a default one; otherwise null
+  private @Nullable String skipUnknown(String name, JsonInput in) throws IOException {
+    if (!in.isResponse) {
+      if (!in.skipDefault()) {
+        throw unknownField(name);
+      }
+      return null;
     }
+    int start = in.offset();
+    in.skipValue();
+    StringBuilder value = new StringBuilder();
+    in.copySince(start, value);
+    return JsonInput.of(in.dialect(), value.toString().getBytes(StandardCharsets.UTF_8))
+            .skipDefault()
+        ? null
+        : name;
+  }
+
+  private JsonException unknownField(String name) {
+    return new JsonException(
+        "unknown field %s; %s has %s"
+            .formatted(
+                JsonException.quote(name),
+                type.getSimpleName(),
+                members.stream().map(Member::name).toList()));
   }
 }

@@ -59,6 +59,9 @@ public final class RowJson {
       JsonInput in = JsonInput.of(Dialect.ROW, utf8, from);
       if (unknown != null) {
         in.reportUnknown((object, json) -> unknown.read(object, json, replaced));
+        if (!replaced) {
+          unknown.readRow(utf8);
+        }
       }
       Object row = in.value(shape);
       in.end();

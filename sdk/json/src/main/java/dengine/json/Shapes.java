@@ -54,6 +54,10 @@ final class Shapes {
     return Objects.requireNonNull(classes.get(shape));
   }
 
+  boolean has(Class<?> type) {
+    return classes.containsValue(type);
+  }
+
   Shape of(Type type) {
     if (type instanceof TypeVariable || depth(type) > MAX_GENERIC_DEPTH) {
       throw unsupported(type);

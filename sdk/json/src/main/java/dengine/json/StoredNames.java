@@ -67,6 +67,23 @@ public final class StoredNames {
     return current;
   }
 
+  /// Checks that no renamed part belongs to a type of events or timers, or to a type inside of it.
+  /// Their JSON has the current names, so what is already stored could no longer be read.
+  ///
+  /// @param kind what the type is for, for the message
+  public void requireNoRenameIn(Class<?> type, String kind) {
+    Shapes shapes = new Shapes(Dialect.MESSAGE);
+    var unused = shapes.of(type);
+    for (Change change : changes) {
+      if (change.current != null && shapes.has(change.type)) {
+        throw new IllegalArgumentException(
+            ("%s is also stored in %s, to which renamed does not apply; keep the name \"%s\", or give"
+                    + " a component or constant the annotation @SerializedName(\"%3$s\") instead")
+                .formatted(change.type.getSimpleName(), kind, change.stored));
+      }
+    }
+  }
+
   /// The stored names of a type's removed parts.
   public List<String> removed(Class<?> type) {
     return changes.stream()

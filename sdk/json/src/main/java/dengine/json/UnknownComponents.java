@@ -1,21 +1,24 @@
 package dengine.json;
 
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps the components that a later release has added to the rows that one command reads and
 /// writes. Thread-safe.
 ///
 /// They stay with the object that was read, wherever it is written. They also pass to a new object
-/// that replaces a whole row. In any other case, a new object may be a modified copy that has lost
-/// them, which [#requireNoneLost] detects.
+/// that replaces a whole row and is known to be derived from it. Any other new object may be a
+/// modified copy that has lost them, so a command fails if it writes one and also removes them.
 public final class UnknownComponents {
 
-  /// @param json the names and values, as they appear in an object
+  /// @param json the names and values, as they appear in an object; empty if it has none
   private record Unknown(Class<?> type, String json) {}
 
   private final IdentityHashMap<Object, Unknown> ofObjects = new IdentityHashMap<>();
@@ -26,19 +29,24 @@ public final class UnknownComponents {
   /// The classes of the objects that were written, and had no unknown components of their own.
   private final Set<Class<?>> created = new HashSet<>();
 
-  /// Like [#missing] and [#created], for the row that is being written. Otherwise a copy that is
-  /// written elsewhere would hide a loss in the row itself.
+  /// The classes among them that had no predecessor either.
+  private final Set<Class<?>> unexplained = new HashSet<>();
+
+  /// The classes whose unknown components have left a row. A copy that is written elsewhere must
+  /// not hide a loss.
+  private final Set<Class<?>> departed = new HashSet<>();
+
+  /// Like [#missing], for the row that is being written.
   private final Map<Unknown, Integer> missingInRow = new HashMap<>();
 
-  private final Set<Class<?>> createdInRow = new HashSet<>();
+  /// The stored rows that the application has read.
+  private final Set<ByteBuffer> readRows = new HashSet<>();
 
   /// The first unknown components that were read for each class.
   private final Map<Class<?>, Unknown> first = new HashMap<>();
 
   /// The classes that were read with different unknown components.
   private final Set<Class<?>> varied = new HashSet<>();
-
-  private @Nullable Class<?> lost;
 
   /// Creates an instance for one command.
   public UnknownComponents() {}
@@ -50,10 +58,15 @@ public final class UnknownComponents {
     if (!first.computeIfAbsent(unknown.type, type -> unknown).equals(unknown)) {
       varied.add(unknown.type);
     }
-    if (replaced) {
+    if (replaced && !json.isEmpty()) {
       missing.merge(unknown, 1, Integer::sum);
       missingInRow.merge(unknown, 1, Integer::sum);
     }
+  }
+
+  /// The application has read a stored row.
+  synchronized void readRow(byte[] stored) {
+    readRows.add(ByteBuffer.wrap(stored));
   }
 
   /// What to write along with an object; null for nothing.
@@ -63,12 +76,14 @@ public final class UnknownComponents {
     Unknown unknown = ofObjects.get(object);
     if (unknown == null) {
       created.add(object.getClass());
-      createdInRow.add(object.getClass());
       if (predecessor != null && predecessor.getClass() == object.getClass()) {
         unknown = ofObjects.get(predecessor);
       }
     }
     if (unknown == null) {
+      unexplained.add(object.getClass());
+    }
+    if (unknown == null || unknown.json.isEmpty()) {
       return null;
     }
     missing.merge(unknown, -1, Integer::sum);
@@ -76,37 +91,39 @@ public final class UnknownComponents {
     return unknown.json;
   }
 
-  /// Whether a new object of a class could be a copy of rows with different unknown components.
-  public synchronized boolean isAmbiguous(Class<?> type) {
-    return varied.contains(type);
+  /// Whether a new object that is put in place of a stored row counts as derived from it: the
+  /// application has read that row, and no object of this class with other unknown components.
+  public synchronized boolean isDerived(Class<?> type, byte[] stored) {
+    return !varied.contains(type) && readRows.contains(ByteBuffer.wrap(stored));
   }
 
   /// A row has been written or deleted.
   public synchronized void endRow() {
-    findLoss(missingInRow, createdInRow);
-    missingInRow.clear();
-    createdInRow.clear();
-  }
-
-  private void findLoss(Map<Unknown, Integer> counts, Set<Class<?>> classes) {
-    counts.forEach(
+    missingInRow.forEach(
         (unknown, count) -> {
-          if (count > 0 && classes.contains(unknown.type)) {
-            lost = unknown.type;
+          if (count > 0) {
+            departed.add(unknown.type);
           }
         });
+    missingInRow.clear();
   }
 
   /// Checks the command after its last write.
   ///
   /// @throws IllegalStateException if it may have dropped components
   public synchronized void requireNoneLost() {
-    findLoss(missing, created);
-    if (lost != null) {
+    Stream<Class<?>> dropped =
+        missing.entrySet().stream()
+            .filter(entry -> entry.getValue() > 0)
+            .<Class<?>>map(entry -> entry.getKey().type)
+            .filter(type -> created.contains(type) || !unexplained.isEmpty());
+    Optional<Class<?>> lost =
+        Stream.concat(dropped, departed.stream().filter(unexplained::contains)).findFirst();
+    if (lost.isPresent()) {
       throw new IllegalStateException(
           ("the command may drop components that a later release has added to a stored %s; it"
                   + " needs a leader that runs that release")
-              .formatted(lost.getSimpleName()));
+              .formatted(lost.get().getSimpleName()));
     }
   }
 }

@@ -100,4 +100,15 @@ final class RowJsonTest {
     assertThat(((Account) format.decode(json, 0, null, false)).component1()).isEqualTo("ada");
     assertThatThrownBy(() -> replaced(format, "{}")).hasRootCauseMessage("owner");
   }
+
+  @Test
+  void aResponseMayHaveAdditionalComponentsButNoRenamedOne() throws IOException {
+    Json<Job> format = Json.variants(Job.class);
+    byte[] added = "{\"Job\":{\"name\":\"a\",\"tenant\":1}}".getBytes(StandardCharsets.UTF_8);
+    byte[] renamed = "{\"Job\":{\"title\":\"a\"}}".getBytes(StandardCharsets.UTF_8);
+
+    assertThat(format.decodeResponse(added)).isEqualTo(new Job("a"));
+    assertThatThrownBy(() -> format.decode(added)).hasMessageContaining("unknown field");
+    assertThatThrownBy(() -> format.decodeResponse(renamed)).hasMessageContaining("title");
+  }
 }

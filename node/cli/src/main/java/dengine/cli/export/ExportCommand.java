@@ -28,7 +28,8 @@ import picocli.CommandLine.Parameters;
     name = "export",
     description = {
       "Write keys with their values and TTLs as JSON Lines, which 'dengine import' reads.",
-      "An export has no users, roles or history. For a full backup, use 'dengine snapshot save'."
+      "An export has no users, roles, history or tables of services. For a full backup, use"
+          + " 'dengine snapshot save'."
     })
 public final class ExportCommand extends ClusterCommand {
   @Parameters(

@@ -116,7 +116,7 @@ public final class ServiceTypes<S, E> {
   ///
   /// @throws IllegalStateException if the service has none
   public Codec.Decoder<E> eventDecoder() {
-    return events()::decode;
+    return events()::decodeResponse;
   }
 
   /// Reads a remote caller's command.
@@ -203,7 +203,7 @@ public final class ServiceTypes<S, E> {
 
   /// Decodes the result of a command.
   public @Nullable Object decodeResult(Object command, byte[] json) throws IOException {
-    return resultFormat(command).decode(json);
+    return resultFormat(command).decodeResponse(json);
   }
 
   private Json<@Nullable Object> resultFormat(Object command) {

@@ -22,8 +22,10 @@ public record Definition<S, E>(ServiceTypes<S, E> types, StateBinder<S> state, D
           "the service \"%s\" has plain fields; run it with a ServiceReplica"
               .formatted(parts.name));
     }
-    return new Definition<>(
-        new ServiceTypes<>(parts), new StateBinder<>(tables), tables.timeLimit());
+    var types = new ServiceTypes<>(parts);
+    tables.names().requireNoRenameIn(parts.events, "events");
+    parts.timers.keySet().forEach(timer -> tables.names().requireNoRenameIn(timer, "timers"));
+    return new Definition<>(types, new StateBinder<>(tables), tables.timeLimit());
   }
 
   public String name() {

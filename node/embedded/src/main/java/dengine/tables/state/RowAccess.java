@@ -51,7 +51,11 @@ record RowAccess<V>(TableKeys table, CallRows rows) {
     Object predecessor = unknown == null || old == null ? null : format.decode(old, unknown, true);
     if (unknown != null && row == null) {
       unknown.endRow();
-    } else if (unknown != null && row != null && !isUpdate && unknown.isAmbiguous(row.getClass())) {
+    } else if (unknown != null
+        && row != null
+        && old != null
+        && !isUpdate
+        && !unknown.isDerived(row.getClass(), old)) {
       predecessor = null;
     }
     byte[] value = row == null ? null : format.encode(row, unknown, predecessor);

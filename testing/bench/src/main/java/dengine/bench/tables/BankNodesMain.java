@@ -81,7 +81,7 @@ public final class BankNodesMain {
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
       BankNodesMain nodes = new BankNodesMain(arguments);
       for (String line = orders.readLine(); line != null; line = orders.readLine()) {
-        System.out.println(nodes.execute(line.split(" ", -1)));
+        System.out.println(BankProcess.RESPONSE + nodes.execute(line.split(" ", -1)));
       }
     } catch (RuntimeException failure) {
       System.getLogger("bench").log(System.Logger.Level.ERROR, "an order has failed", failure);

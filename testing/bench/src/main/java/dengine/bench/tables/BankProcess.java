@@ -19,6 +19,9 @@ import java.util.stream.Stream;
 /// MAX_NANOS`.
 record BankProcess(ChildProcess process) implements AutoCloseable {
 
+  /// Begins each response. Other lines are those of the log.
+  static final String RESPONSE = "=> ";
+
   private static final Duration PATIENCE = Duration.ofHours(1);
 
   /// One run of a load.
@@ -43,9 +46,18 @@ record BankProcess(ChildProcess process) implements AutoCloseable {
 
   String order(String line) {
     process.send(line);
-    return process
-        .nextLine(PATIENCE)
-        .orElseThrow(() -> new IllegalStateException("no response to " + line));
+    while (true) {
+      String next =
+          process
+              .nextLine(PATIENCE)
+              .orElseThrow(() -> new IllegalStateException("no response to " + line));
+      if (next.startsWith(RESPONSE)) {
+        return next.substring(RESPONSE.length());
+      }
+      if (next.contains("ERROR") || next.contains("Exception")) {
+        System.err.println(next);
+      }
+    }
   }
 
   Slot run(String work, int inFlight, int accounts, Duration time) {

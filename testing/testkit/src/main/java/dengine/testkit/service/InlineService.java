@@ -1,5 +1,7 @@
 package dengine.testkit.service;
 
+import dengine.api.InvalidRequestException;
+import dengine.kv.Limits;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceMachine;
 import dengine.machine.service.ServiceMonitor;
@@ -97,6 +99,10 @@ final class InlineService<S, E> {
   Outcome submit(Object command) {
     requireCurrent();
     byte[] json = types().encodeCommand(command);
+    int limit = Limits.DEFAULT.maxRequestBytes();
+    if (json.length > limit) {
+      throw new InvalidRequestException("command bytes", json.length, "0 to " + limit);
+    }
     List<Reply> replies = new ArrayList<>();
     commands++;
     var ticket = new Envelope(0, 1, term, commands, commands, host.appliedIndex());

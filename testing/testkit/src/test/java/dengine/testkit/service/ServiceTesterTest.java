@@ -3,6 +3,7 @@ package dengine.testkit.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dengine.api.InvalidRequestException;
 import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
@@ -164,5 +165,18 @@ final class ServiceTesterTest {
   void aServiceWithPlainFieldsIsRejected() {
     assertThatThrownBy(() -> ServiceTester.of(Service.of("plain", Object::new)))
         .hasMessageContaining("has plain fields");
+  }
+
+  @Test
+  void aCommandHasTheSizeLimitOfANode() {
+    assertThatThrownBy(() -> tester.submit(new Start("x".repeat(2 << 20), MINUTE)))
+        .isInstanceOf(InvalidRequestException.class);
+  }
+
+  @Test
+  void aRenameThatWouldMakeStoredEventsUnreadableIsRejected() {
+    var renamed = service(ServiceTesterTest::tick).renamed(Ticked.class, "time", "at");
+
+    assertThatThrownBy(() -> tester.deploy(renamed)).hasMessageContaining("@SerializedName");
   }
 }
