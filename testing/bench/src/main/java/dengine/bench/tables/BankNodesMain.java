@@ -22,6 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -35,6 +37,7 @@ import org.HdrHistogram.Histogram;
 /// process's nodes.
 public final class BankNodesMain {
 
+  private static final Logger ENGINE = Logger.getLogger("dengine");
   private static final int ROWS_PER_COMMAND = 2000;
   private static final Bytes VALUE = Bytes.of("{\"owner\":\"owner 1234567\",\"balance\":1000000}");
 
@@ -77,6 +80,7 @@ public final class BankNodesMain {
 
   /// Runs until its input ends.
   public static void main(String[] arguments) throws IOException, InterruptedException {
+    ENGINE.setLevel(Level.SEVERE);
     try (var orders =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
       BankNodesMain nodes = new BankNodesMain(arguments);
