@@ -77,7 +77,7 @@ public final class StoredNames {
     for (Change change : changes) {
       if (change.current != null && shapes.has(change.type)) {
         throw new IllegalArgumentException(
-            ("%s is also stored in %s, to which renamed does not apply; keep the name \"%s\", or give"
+            ("%s is also stored in %s, where renamed does not apply; keep the name \"%s\", or give"
                     + " a component or constant the annotation @SerializedName(\"%3$s\") instead")
                 .formatted(change.type.getSimpleName(), kind, change.stored));
       }
