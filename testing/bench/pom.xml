@@ -34,6 +34,11 @@
       <groupId>io.dengine</groupId>
       <artifactId>dengine-client</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-rocksdb</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- Real server processes, for the benchmarks that need them. -->
     <dependency>
       <groupId>io.dengine</groupId>

@@ -24,7 +24,7 @@ public final class Components {
     }
     List<Field> fields = Shapes.storedFields(raw);
     Map<Type, Type> bindings = Types.bindings(type, raw);
-    names = fields.stream().map(Field::getName).toList();
+    names = fields.stream().map(field -> Shapes.names(field).get(0)).toList();
     types = fields.stream().map(one -> Types.resolve(one.getGenericType(), bindings)).toList();
     access = new Shapes(Dialect.MESSAGE).members(type, fields);
   }
@@ -34,12 +34,21 @@ public final class Components {
     return type.isRecord() || DataClass.is(type);
   }
 
+  /// The name of an enum constant in JSON.
+  public static String nameOf(Enum<?> constant) {
+    try {
+      return Shapes.names(constant.getDeclaringClass().getField(constant.name())).get(0);
+    } catch (NoSuchFieldException obfuscated) {
+      return constant.name();
+    }
+  }
+
   /// The class of a type.
   public static Class<?> raw(Type type) {
     return Types.raw(type);
   }
 
-  /// The names of the components, in their order.
+  /// The names of the components in JSON, in their order.
   public List<String> names() {
     return names;
   }

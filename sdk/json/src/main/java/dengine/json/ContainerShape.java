@@ -137,7 +137,8 @@ record ContainerShape(
       }
     }
     checkCollisions(items);
-    Contents contents = new Contents(items, dialect);
+    // Elements that differ only in a skipped component must not be merged, as in a row.
+    Contents contents = new Contents(items, in.hasSkipped ? Dialect.ROW : dialect);
     if (factory == null) {
       return contents;
     }

@@ -45,6 +45,9 @@ final class JsonInput {
   /// Whether records may have additional components; see [Json#decodeResponse].
   boolean isResponse;
 
+  /// Whether such a component has been skipped.
+  boolean hasSkipped;
+
   private JsonInput(Dialect dialect, @Nullable Reader source, char[] buffer, int limit) {
     this.dialect = dialect;
     this.source = source;

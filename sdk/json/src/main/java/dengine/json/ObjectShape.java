@@ -223,6 +223,7 @@ final class ObjectShape implements Shape {
     }
     int start = in.offset();
     in.skipValue();
+    in.hasSkipped = true;
     StringBuilder value = new StringBuilder();
     in.copySince(start, value);
     return JsonInput.of(in.dialect(), value.toString().getBytes(StandardCharsets.UTF_8))

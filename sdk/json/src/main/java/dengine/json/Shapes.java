@@ -274,7 +274,7 @@ final class Shapes {
   }
 
   /// The name that is written, followed by the others that are read.
-  private static List<String> names(Field field) {
+  static List<String> names(Field field) {
     SerializedName renamed = field.getAnnotation(SerializedName.class);
     return renamed == null
         ? List.of(field.getName())

@@ -48,13 +48,20 @@ public final class UnknownComponents {
   /// The classes that were read with different unknown components.
   private final Set<Class<?>> varied = new HashSet<>();
 
+  /// The classes whose only instance was read with different unknown components, as a Kotlin
+  /// `object` can be.
+  private final Set<Class<?>> indistinct = new HashSet<>();
+
   /// Creates an instance for one command.
   public UnknownComponents() {}
 
   /// @param replaced whether the object's row is being overwritten or deleted
   synchronized void read(Object object, String json, boolean replaced) {
     Unknown unknown = new Unknown(object.getClass(), json);
-    ofObjects.put(object, unknown);
+    Unknown before = ofObjects.put(object, unknown);
+    if (before != null && !before.equals(unknown)) {
+      indistinct.add(unknown.type);
+    }
     if (!first.computeIfAbsent(unknown.type, type -> unknown).equals(unknown)) {
       varied.add(unknown.type);
     }
@@ -64,8 +71,8 @@ public final class UnknownComponents {
     }
   }
 
-  /// The application has read a stored row.
-  synchronized void readRow(byte[] stored) {
+  /// The application has read or written a stored row.
+  public synchronized void readRow(byte[] stored) {
     readRows.add(ByteBuffer.wrap(stored));
   }
 
@@ -73,10 +80,12 @@ public final class UnknownComponents {
   ///
   /// @param predecessor the row that the object replaces, if it is a whole row
   synchronized @Nullable String write(Object object, @Nullable Object predecessor) {
-    Unknown unknown = ofObjects.get(object);
+    Unknown unknown = indistinct.contains(object.getClass()) ? null : ofObjects.get(object);
     if (unknown == null) {
       created.add(object.getClass());
-      if (predecessor != null && predecessor.getClass() == object.getClass()) {
+      if (predecessor != null
+          && predecessor.getClass() == object.getClass()
+          && !indistinct.contains(object.getClass())) {
         unknown = ofObjects.get(predecessor);
       }
     }

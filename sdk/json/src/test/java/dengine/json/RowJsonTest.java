@@ -3,6 +3,7 @@ package dengine.json;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.gson.annotations.SerializedName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -110,5 +111,39 @@ final class RowJsonTest {
     assertThat(format.decodeResponse(added)).isEqualTo(new Job("a"));
     assertThatThrownBy(() -> format.decode(added)).hasMessageContaining("unknown field");
     assertThatThrownBy(() -> format.decodeResponse(renamed)).hasMessageContaining("title");
+  }
+
+  @Test
+  void aSetInAResponseLosesNoElementToASkippedComponent() {
+    byte[] json =
+        "{'Jobs':{'all':[{'name':'a','size':1},{'name':'a','size':2}]}}"
+            .replace('\'', '"')
+            .getBytes(StandardCharsets.UTF_8);
+
+    assertThatThrownBy(() -> Json.variants(Jobs.class).decodeResponse(json))
+        .hasMessageContaining("the set would lose an element");
+  }
+
+  @Test
+  void oneInstanceWithDifferentUnknownComponentsIsNotWritten() {
+    Object singleton = new Job("done");
+    unknown.read(singleton, "\"at\":1", true);
+    unknown.read(singleton, "\"at\":2", true);
+
+    assertThat(unknown.write(singleton, null)).isNull();
+    assertThatThrownBy(unknown::requireNoneLost).hasMessageContaining("may drop components");
+  }
+
+  enum Region {
+    @SerializedName("EU")
+    EUROPE
+  }
+
+  record Key(@SerializedName("area") Region region) {}
+
+  @Test
+  void thePartsOfAKeyHaveTheirNamesInJson() {
+    assertThat(new Components(Key.class).names()).containsExactly("area");
+    assertThat(Components.nameOf(Region.EUROPE)).isEqualTo("EU");
   }
 }

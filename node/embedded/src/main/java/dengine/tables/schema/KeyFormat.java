@@ -133,7 +133,7 @@ public final class KeyFormat {
     Map<String, Object> constants = new HashMap<>();
     paths.add(path, "enum", type);
     for (Object constant : type.getEnumConstants()) {
-      String name = names.of(type, ((Enum<?>) constant).name());
+      String name = names.of(type, Components.nameOf((Enum<?>) constant));
       stored.put(constant, name);
       constants.put(name, constant);
       paths.add(path + "=" + name, "constant", null);

@@ -59,6 +59,9 @@ record RowAccess<V>(TableKeys table, CallRows rows) {
       predecessor = null;
     }
     byte[] value = row == null ? null : format.encode(row, unknown, predecessor);
+    if (unknown != null && value != null) {
+      unknown.readRow(value);
+    }
     rows.write(key, old, value, table.sizeKey());
   }
 }

@@ -54,6 +54,11 @@ final class RollbackTest {
       case "create" -> jobs.put("old", new Old.Waiting("b"));
       case "update" -> jobs.update("new", job -> changed(job));
       case "read and put" -> jobs.put("new", changed(jobs.get("new").orElseThrow()));
+      case "put twice" -> {
+        Old.Job job = jobs.get("new").orElseThrow();
+        jobs.put("new", changed(changed(job)));
+        jobs.put("new", changed(job));
+      }
       case "overwrite" -> jobs.put("new", new Old.Waiting("other"));
       case "change the variant" -> jobs.update("new", job -> new Old.Done("a"));
       case "swap" -> {
@@ -88,7 +93,7 @@ final class RollbackTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"update", "read and put"})
+  @ValueSource(strings = {"update", "read and put", "put twice"})
   void aRowThatIsChangedInPlaceKeepsThem(String step) {
     var tester = rolledBack();
     tester.submit(new Run(step));
