@@ -14,6 +14,8 @@ import java.util.Optional;
 /// the node has caught up. Thread-safe.
 public final class SchemaGuard {
 
+  private static final System.Logger LOG = System.getLogger(SchemaGuard.class.getName());
+
   private final SchemaFile file;
 
   /// The schema of each service at the last check since the node has caught up.
@@ -24,8 +26,20 @@ public final class SchemaGuard {
   /// @param directory empty if the application has supplied the storage
   /// @throws StorageException.Inconsistent if a service cannot read its tables
   public SchemaGuard(List<Definition<?, ?>> services, Optional<Path> directory) {
-    file = new SchemaFile(services.isEmpty() ? Optional.empty() : directory);
+    file = new SchemaFile(directory);
+    file.services().stream()
+        .filter(stored -> services.stream().noneMatch(service -> service.name().equals(stored)))
+        .forEach(SchemaGuard::reportMissing);
     services.forEach(service -> require(service, file.get(service.name())));
+  }
+
+  private static void reportMissing(String service) {
+    LOG.log(
+        System.Logger.Level.WARNING,
+        "event=service-missing service={0} detail=\"this node has the tables of the service,"
+            + " but does"
+            + " not run it; its commands and timers stop while this node leads\"",
+        service);
   }
 
   /// Checks a release against a stored schema.

@@ -1,6 +1,5 @@
 package dengine.tables;
 
-
 import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;

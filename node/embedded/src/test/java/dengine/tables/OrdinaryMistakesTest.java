@@ -31,6 +31,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +68,10 @@ final class OrdinaryMistakesTest {
   record Names(Table<String, String> byId) {}
 
   interface Old {
+    record Order(List<String> lines) {}
+
+    record Shop(Table<String, Order> orders) {}
+
     record Ticket(String id) {}
 
     record Issue() implements Command<Ticket> {}
@@ -329,6 +335,48 @@ final class OrdinaryMistakesTest {
         assertThat(caller.submit(new Old.Issue())).isEqualTo(new Old.Ticket("new"));
         await().atMost(TablesCluster.PATIENCE).until(() -> events.contains(new Old.Ticket("new")));
       }
+    }
+  }
+
+  @Test
+  void aStricterConstructorNamesTheRowAndLosesNothing() {
+    var old =
+        Service.transactional("shop", Old.Shop.class)
+            .action(
+                Run.class,
+                (shop, run, context) -> shop.orders.put("first", new Old.Order(List.of())));
+    var strict = Service.transactional("shop", Shop.class);
+    try (var cluster = new TablesCluster(directory, 1).startAll(old)) {
+      cluster.node(1).service(old).submit(new Run("create"));
+      var shop = cluster.startAll(strict).node(1).service(strict);
+
+      assertThatThrownBy(() -> shop.read(state -> state.orders.rows().first()))
+          .hasStackTraceContaining("its key is first");
+      assertThat(
+              cluster
+                  .startAll(old)
+                  .node(1)
+                  .service(old)
+                  .<Boolean>read(state -> state.orders.rows().first().isPresent()))
+          .isTrue();
+    }
+  }
+
+  @Test
+  void aNodeThatLacksItsServiceSaysSo() {
+    List<String> missing = new CopyOnWriteArrayList<>();
+    Logger log = Logger.getLogger(SchemaGuard.class.getName());
+    log.setFilter(entry -> missing.add(new SimpleFormatter().formatMessage(entry)));
+    try (var cluster = new TablesCluster(directory, 1).startAll(Bank.SERVICE)) {
+      cluster.node(1).service(Bank.SERVICE).submit(new Bank.Open("ada", 1));
+      cluster.startAll(names());
+
+      assertThat(missing)
+          .singleElement()
+          .asString()
+          .startsWith("event=service-missing service=bank");
+    } finally {
+      log.setFilter(null);
     }
   }
 }

@@ -80,9 +80,13 @@ final class RowRange<K, V> implements Rows<K, V> {
       low = descending ? low : Keys.after(row.key);
       high = descending ? row.key : high;
       TableKeys table = access.table();
-      return new Row<>(
-          (K) table.keys().decode(row.key, table.prefix().length),
-          access.decode(Objects.requireNonNull(row.value)));
+      K key = (K) table.keys().decode(row.key, table.prefix().length);
+      try {
+        return new Row<>(key, access.decode(Objects.requireNonNull(row.value)));
+      } catch (IllegalStateException unreadable) {
+        throw new IllegalStateException(
+            unreadable.getMessage() + "; its key is " + key, unreadable);
+      }
     }
   }
 }
