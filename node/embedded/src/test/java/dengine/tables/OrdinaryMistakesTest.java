@@ -191,7 +191,7 @@ final class OrdinaryMistakesTest {
                         switch (run.step) {
                           case "priority" ->
                               new Waiting(
-                                  new PriorityQueue<>(Comparator.comparing(String::length)),
+                                  new PriorityQueue<>(Comparator.comparingInt(String::length)),
                                   Map.of());
                           case "sorted" ->
                               new Waiting(
