@@ -30,7 +30,11 @@ public final class SchemaPaths {
   ///
   /// @throws IllegalArgumentException if there are too many
   public void add(String path, String type, @Nullable Class<?> owner) {
-    parts.put(path, new Part(type, owner));
+    Part before = parts.put(path, new Part(type, owner));
+    if (before != null && before.type.equals("constant") && type.equals("constant")) {
+      throw new IllegalArgumentException(
+          "two enum constants are stored as " + path + "; choose another name for the new one");
+    }
     if (parts.size() > MAX_PATHS) {
       throw new IllegalArgumentException(
           "the tables' types have more than " + MAX_PATHS + " components and constants");

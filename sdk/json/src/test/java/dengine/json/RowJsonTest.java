@@ -146,4 +146,19 @@ final class RowJsonTest {
     assertThat(new Components(Key.class).names()).containsExactly("area");
     assertThat(Components.nameOf(Region.EUROPE)).isEqualTo("EU");
   }
+
+  enum Ambiguous {
+    @SerializedName("EU")
+    EUROPE,
+    EU
+  }
+
+  @Test
+  void twoConstantsCannotShareAStoredName() {
+    assertThatThrownBy(
+            () ->
+                new RowJson(Ambiguous.class, StoredNames.UNCHANGED)
+                    .describe("regions", new SchemaPaths()))
+        .hasMessageContaining("two enum constants are stored as regions=EU");
+  }
 }
