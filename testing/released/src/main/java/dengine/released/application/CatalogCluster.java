@@ -217,6 +217,11 @@ final class CatalogCluster {
     Callable<Boolean> commit = () -> first.submit(new Catalog.Cancel("none")) == null;
     await("a leader", commit);
     offset.addAndGet(amount);
+    long time = clock.wallMillis();
+    await(
+        "the nodes to learn each other's clocks",
+        () ->
+            nodes.stream().allMatch(node -> node.node().services().timeOfDay().orElse(0) >= time));
     await("a leader", commit);
     report("events " + when, newEvents());
   }
