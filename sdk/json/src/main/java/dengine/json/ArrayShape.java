@@ -21,8 +21,13 @@ record ArrayShape(Class<?> componentType, Shape component) implements Shape {
   @Override
   public Object read(JsonInput in) throws IOException {
     List<@Nullable Object> items = new ArrayList<>();
+    ReadBack.Items trial = in.isTrial ? new ReadBack.Items(in, items, null) : null;
     for (boolean more = in.open('[', ']'); more; more = in.more(']')) {
       items.add(in.value(component));
+      ReadBack.Items.added(trial);
+    }
+    if (trial != null && trial.finish()) {
+      return ReadBack.DROPPED;
     }
     Object array = Array.newInstance(componentType, items.size());
     for (int i = 0; i < items.size(); i++) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -33,6 +34,9 @@ record ContainerShape(
   /// A hash table takes quadratic time for keys that have the same hash code and no order.
   private static final int MAX_COLLISIONS = 1000;
 
+  static final String LOST_ELEMENT =
+      "the set would lose an element, because two of them are equal in this release";
+
   /// What was read, before it is put into a collection or a map.
   ///
   /// @param items the elements, or alternating keys and values
@@ -45,16 +49,21 @@ record ContainerShape(
         } else {
           Collection<@Nullable Object> collection = (Collection<@Nullable Object>) target;
           collection.clear();
-          collection.addAll(items);
+          collection.addAll(HiddenSettings.isStack(target) ? reversed() : items);
           if (dialect == Dialect.ROW && collection.size() < items.size()) {
-            throw new JsonException(
-                "the set would lose an element, because two of them are equal in this release");
+            throw new JsonException(LOST_ELEMENT);
           }
         }
       } catch (RuntimeException failure) {
         throw new JsonException(
             "cannot fill a " + target.getClass().getName() + ": " + failure, failure);
       }
+    }
+
+    private List<@Nullable Object> reversed() {
+      List<@Nullable Object> reversed = new ArrayList<>(items);
+      Collections.reverse(reversed);
+      return reversed;
     }
 
     private void fillMap(Map<@Nullable Object, @Nullable Object> map) throws JsonException {
@@ -77,7 +86,11 @@ record ContainerShape(
 
   @Override
   public void write(Object value, JsonOutput out) throws IOException {
-    check(value, out.visit);
+    check(value, out.visit, Long.MAX_VALUE);
+    writeUnchecked(value, out);
+  }
+
+  void writeUnchecked(Object value, JsonOutput out) throws IOException {
     if (values == null) {
       out.open('[');
       for (Object element : (Collection<?>) value) {
@@ -122,34 +135,48 @@ record ContainerShape(
   public Object read(JsonInput in) throws IOException {
     List<@Nullable Object> items = new ArrayList<>();
     boolean pairs = dialect == Dialect.STATE && in.peek() == '[';
+    ReadBack.Items trial = in.isTrial ? new ReadBack.Items(in, items, this) : null;
     if (values != null && keys instanceof ScalarShape scalar && !pairs) {
       for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
         items.add(scalar.parse(in.name(), dialect));
         items.add(in.value(values));
+        ReadBack.Items.added(trial);
       }
     } else {
       for (boolean more = in.open('[', ']'); more; more = in.more(']')) {
         if (values == null) {
           items.add(in.value(keys));
         } else {
-          readPair(in, values, items);
+          readPair(in, keys, values, items);
         }
+        ReadBack.Items.added(trial);
       }
+    }
+    if (trial != null && trial.finish()) {
+      return ReadBack.DROPPED;
     }
     checkCollisions(items);
     // Elements that differ only in a skipped component must not be merged, as in a row.
-    Contents contents = new Contents(items, in.hasSkipped ? Dialect.ROW : dialect);
-    if (factory == null) {
-      return contents;
-    }
-    Object container = factory.get();
+    Contents contents = new Contents(items, in.hasSkipped || in.isTrial ? Dialect.ROW : dialect);
+    return factory == null ? contents : create(contents);
+  }
+
+  Object create(Contents contents) throws JsonException {
+    Object container = Objects.requireNonNull(factory).get();
     contents.fill(container);
     return container;
   }
 
   @Override
   public long digest(Object value, Digest digest) throws JsonException {
-    check(value, digest.visit);
+    check(value, digest.visit, digest.remaining());
+    if (factory == null && Containers.isLinked(sample)) {
+      digest.order(value, keys);
+    }
+    return digestUnchecked(value, digest);
+  }
+
+  long digestUnchecked(Object value, Digest digest) throws JsonException {
     if (value instanceof Map<?, ?> map && values != null) {
       return digestMap(map, values, digest);
     }
@@ -193,7 +220,7 @@ record ContainerShape(
     return Digest.mix(':', sum);
   }
 
-  private void readPair(JsonInput in, Shape content, List<@Nullable Object> items)
+  static void readPair(JsonInput in, Shape keys, Shape content, List<@Nullable Object> items)
       throws IOException {
     if (in.open('[', ']')) {
       items.add(in.value(keys));
@@ -207,7 +234,8 @@ record ContainerShape(
     throw new JsonException("each entry of this map must be an array of a key and a value");
   }
 
-  private void check(Object value, Visit visit) throws JsonException {
+  /// @param maxCopied the most entries that may be copied for the check
+  private void check(Object value, Visit visit, long maxCopied) throws JsonException {
     if (value instanceof IdentityHashMap) {
       throw new JsonException("an IdentityHashMap can have equal keys; use a LinkedHashMap");
     }
@@ -216,10 +244,34 @@ record ContainerShape(
       if (!Containers.isImmutable(value)) {
         visit.mutable(value);
       }
+      if (!visit.isCopy) {
+        checkSettings(value, visit, maxCopied);
+      }
     } else if (dialect == Dialect.ROW) {
       Containers.requireSameOrder(value, sample);
     } else if (dialect != Dialect.RELEASED && Containers.isSorted(sample)) {
       Containers.requireSameComparator(value, sample);
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality")
+  private void checkSettings(Object value, Visit visit, long maxCopied) throws JsonException {
+    Object backing = visit.backing(value);
+    if (backing != value && !Containers.isImmutable(backing)) {
+      visit.wrapped(value, backing);
+    }
+    HiddenSettings.requireSameFields(value, sample);
+    if (factory == null && visit.isInitial.test(value)) {
+      return;
+    }
+    Object restored = visit.backing(sample);
+    if (backing != value) {
+      Containers.requireRestorableBehind(value, backing, restored);
+    }
+    if (!Containers.isImmutable(value)) {
+      Containers.requireSameComparator(backing, restored);
+      boolean isLarge = backing instanceof Map<?, ?> map && map.size() > maxCopied;
+      HiddenSettings.requireSame(backing, restored, !isLarge);
     }
   }
 

@@ -14,6 +14,7 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,13 +35,17 @@ import org.jspecify.annotations.Nullable;
 /// What the classes of collections and maps imply about their behavior.
 final class Containers {
   private static final Pattern IMMUTABLE =
-      Pattern.compile("Immutable|Unmodifiable|Collections\\$(Empty|Singleton|Copies)");
+      Pattern.compile(
+          "Immutable|Unmodifiable|Collections\\$(Empty|Singleton|Copies)"
+              + "|^kotlin\\.(collections\\.(Empty|builders\\.\\w+Builder$)|enums\\.)");
 
   private static final ClassValue<Boolean> IS_IMMUTABLE =
       new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
-          return IMMUTABLE.matcher(type.getName()).find();
+          // An application's subclass of ArrayList is mutable, whatever its name.
+          return IMMUTABLE.matcher(type.getName()).find()
+              && DEFAULTS.stream().noneMatch(one -> one.get().getClass().isAssignableFrom(type));
         }
       };
 
@@ -122,14 +127,45 @@ final class Containers {
           || isSequence(value) != isSequence(restored)
           || (value instanceof Set) != (restored instanceof Set)
           || (isLinked(value) && !isLinked(restored))
-          || !(isImmutable(value) || (isJdk(value) && isJdk(restored)))) {
+          || HiddenSettings.isStack(value) != HiddenSettings.isStack(restored)
+          || !(isImmutable(value) || (isStandard(value) && isStandard(restored)))) {
         throw new JsonException(
             ("a %s would be restored as a %s; declare it with its own class, or create it in the"
-                    + " initializer of a top-level field of the state and do not replace it")
+                    + " initializer of a final field")
                 .formatted(name, restored.getClass().getName()));
       }
     }
     requireSameComparator(value, restored);
+  }
+
+  /// Fails unless a copy in a container like `restored` can stand in for the one behind a wrapper.
+  static void requireRestorableBehind(Object wrapper, Object backing, Object restored)
+      throws JsonException {
+    if (isView(backing)) {
+      throw isViewed(wrapper);
+    }
+    if (backing instanceof IdentityHashMap) {
+      throw new JsonException("an IdentityHashMap can have equal keys; use a LinkedHashMap");
+    }
+    Comparator<?> order = comparator(backing);
+    // A copy keeps the order of contents that never change.
+    boolean keepsOrder =
+        isImmutable(wrapper)
+            ? order == null
+                || order.equals(Comparator.naturalOrder())
+                || order.equals(Comparator.reverseOrder())
+            : isSorted(backing) == isSorted(restored);
+    if (!keepsOrder) {
+      throw HiddenSettings.lost("the ordering", wrapper);
+    }
+  }
+
+  static JsonException isViewed(Object container) {
+    return new JsonException(
+        ("this %s shares its contents with another collection, and they would be restored as"
+                + (" separate copies; store a copy, or create the view in a method when it is"
+                    + " needed"))
+            .formatted(container.getClass().getName()));
   }
 
   /// Fails if the copy of a row's container would have another order, or other keys that are equal.
@@ -157,8 +193,13 @@ final class Containers {
     }
   }
 
-  private static boolean isLinked(Object container) {
+  static boolean isLinked(Object container) {
     return container instanceof LinkedHashMap || container instanceof LinkedHashSet;
+  }
+
+  private static boolean isStandard(Object container) {
+    return isJdk(container)
+        || container.getClass().getName().equals("kotlin.collections.ArrayDeque");
   }
 
   private static boolean isJdk(Object container) {
@@ -166,7 +207,7 @@ final class Containers {
   }
 
   /// The results of `keySet`, `values`, `subList` and the like.
-  private static boolean isView(Object container) {
+  static boolean isView(Object container) {
     if (isImmutable(container) || !isJdk(container)) {
       return false;
     }

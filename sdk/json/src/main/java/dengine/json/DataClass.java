@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// record are: its checks run, and an absent property gets its default value.
 final class DataClass {
 
-  private static final String MARKER = "kotlin.jvm.internal.DefaultConstructorMarker";
+  static final String MARKER = "kotlin.jvm.internal.DefaultConstructorMarker";
 
   /// The only instance of a Kotlin `object`; null for a data class.
   private final @Nullable Object singleton;
@@ -57,16 +57,18 @@ final class DataClass {
     withDefaults = extended;
   }
 
-  /// Whether a class is a Kotlin `object` without properties, such as a variant of a sealed
+  /// Whether a class is a Kotlin `object` without variables, such as a variant of a sealed
   /// interface.
-  private static boolean isObject(Class<?> type) {
+  static boolean isObject(Class<?> type) {
     Field[] fields =
         Stream.of(type.getDeclaredFields())
             .filter(field -> !field.getName().startsWith("$"))
             .toArray(Field[]::new);
-    return fields.length == 1
-        && fields[0].getName().equals("INSTANCE")
-        && Modifier.isStatic(fields[0].getModifiers())
+    return Stream.of(fields).anyMatch(it -> it.getName().equals("INSTANCE") && it.getType() == type)
+        && Stream.of(fields)
+            .allMatch(
+                it -> Modifier.isStatic(it.getModifiers()) && Modifier.isFinal(it.getModifiers()))
+        && Shapes.storedFields(type).isEmpty()
         && Stream.of(type.getAnnotations())
             .anyMatch(one -> one.annotationType().getName().equals("kotlin.Metadata"));
   }

@@ -1,5 +1,7 @@
 package dengine.json;
 
+import java.util.Collection;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +14,9 @@ final class Digest {
   static final long NULL = 0x6a09e667f3bcc908L;
 
   final Visit visit;
+
+  /// A hash of the order of the state's own linked collections; 0 if that is not compared.
+  long order;
 
   private long remaining;
   private @Nullable JsonException problem;
@@ -35,6 +40,19 @@ final class Digest {
       hash = mix(hash, text.charAt(i));
     }
     return hash;
+  }
+
+  /// Adds the order of a linked set or map to [#order], if that is being compared.
+  void order(Object container, Shape keys) {
+    if (order != 0) {
+      Collection<?> all =
+          container instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) container;
+      for (Object key : all) {
+        order =
+            mix(order, keys instanceof ScalarShape ? part(keys, key) : ReadBack.hash(keys, key))
+                | 1;
+      }
+    }
   }
 
   boolean isExhausted() {

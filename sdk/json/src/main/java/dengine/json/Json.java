@@ -14,11 +14,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param <T> the type of the values
 public final class Json<T extends @Nullable Object> {
+  private final Shapes shapes;
   private final Shape shape;
   private final Dialect dialect;
   private final boolean nullable;
 
-  private Json(Shape shape, Dialect dialect, boolean nullable) {
+  private Json(Shapes shapes, Shape shape, Dialect dialect, boolean nullable) {
+    this.shapes = shapes;
     this.shape = shape;
     this.dialect = dialect;
     this.nullable = nullable;
@@ -33,7 +35,7 @@ public final class Json<T extends @Nullable Object> {
     requireVariant(type);
     Shapes shapes = new Shapes(dialect);
     return new Json<>(
-        type.isRecord() ? shapes.variants(List.of(type)) : shapes.of(type), dialect, false);
+        shapes, type.isRecord() ? shapes.variants(List.of(type)) : shapes.of(type), dialect, false);
   }
 
   /// Like [#variants(Class)], but writes only what release 0.3.0 can read: a `byte[]` is an array
@@ -45,13 +47,15 @@ public final class Json<T extends @Nullable Object> {
   /// Any of the given records, in the format of [#variants(Class)].
   public static Json<Object> variantsOf(Collection<Class<?>> records) {
     records.forEach(Json::requireVariant);
-    return new Json<>(new Shapes(Dialect.MESSAGE).variants(records), Dialect.MESSAGE, false);
+    Shapes shapes = new Shapes(Dialect.MESSAGE);
+    return new Json<>(shapes, shapes.variants(records), Dialect.MESSAGE, false);
   }
 
   /// A plain value of any supported type. `Void` is always null.
   public static Json<@Nullable Object> value(Type type) {
-    Shape shape = new Shapes(Dialect.MESSAGE).of(Types.resolve(type, Map.of()));
-    return new Json<@Nullable Object>(shape, Dialect.MESSAGE, true);
+    Shapes shapes = new Shapes(Dialect.MESSAGE);
+    Shape shape = shapes.of(Types.resolve(type, Map.of()));
+    return new Json<@Nullable Object>(shapes, shape, Dialect.MESSAGE, true);
   }
 
   /// The `R` of `record X() implements Command<R>`, also through other interfaces.
@@ -66,6 +70,11 @@ public final class Json<T extends @Nullable Object> {
               .formatted(record.getName(), name, name));
     }
     return arguments.get(0);
+  }
+
+  /// Describes the JSON of the values.
+  public TypeGraph describe() {
+    return TypeGraphBuilder.describe(shapes, shape, dialect);
   }
 
   /// Encodes a value.

@@ -17,6 +17,8 @@ final class JsonOutput {
   private final StringBuilder text = new StringBuilder(128);
   private boolean needsComma;
   private long opened;
+  private long references;
+  private long drained;
   private @Nullable Function<Object, @Nullable String> unknownComponents;
 
   /// @param sink null to collect the text for [#toBytes]
@@ -79,6 +81,21 @@ final class JsonOutput {
     }
   }
 
+  /// Refers to an earlier array or object.
+  void reference(long number) {
+    references++;
+    literal(Long.toString(number));
+  }
+
+  long references() {
+    return references;
+  }
+
+  /// The number of characters so far.
+  long length() {
+    return drained + text.length();
+  }
+
   void literal(String literal) {
     separate();
     text.append(literal);
@@ -99,6 +116,7 @@ final class JsonOutput {
   void drain() throws IOException {
     if (sink != null) {
       sink.write(toBytes());
+      drained += text.length();
       text.setLength(0);
     }
   }

@@ -3,8 +3,17 @@ package dengine.json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.ref.WeakReference;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Saves, restores and hashes the whole state of a service: a record, or a class with fields.
 /// Static and transient fields are skipped. Thread-safe, if the state does not change meanwhile.
@@ -12,12 +21,15 @@ import java.util.function.Supplier;
 /// A restored state must behave like the original. Where it would not, [#write] and [#digest]
 /// throw an exception that names the field and the fix. A record, an array or a collection may be
 /// stored in several places, unless it is a collection that [#read] refills. The iteration order of
-/// a `HashMap` or `HashSet` is not preserved, and an unmodifiable view is restored as a copy.
+/// a `HashMap` or `HashSet` is not preserved, and an immutable collection becomes a mutable one.
 ///
 /// @param <S> the type of the state
 public final class JsonState<S> {
   private final Supplier<S> factory;
   private final ObjectShape shape;
+
+  /// The collections that initializers have created, which therefore need no further checks.
+  private final Queue<WeakReference<Object>> initial = new ConcurrentLinkedQueue<>();
 
   /// Calls the factory once, to learn the class of the state and of its collections.
   ///
@@ -28,10 +40,39 @@ public final class JsonState<S> {
     this.shape = new Shapes(Dialect.STATE).root(factory.get());
   }
 
+  /// Creates an initial state.
+  public S create() {
+    S state = Objects.requireNonNull(factory.get(), "the factory returned null");
+    initial.removeIf(container -> container.refersTo(null));
+    try {
+      Stream.of(shape.fieldsOf(state))
+          .filter(Containers::canRefill)
+          .forEach(container -> initial.add(new WeakReference<>(container)));
+    } catch (JsonException failure) {
+      throw new IllegalArgumentException(failure.getMessage(), failure);
+    }
+    return state;
+  }
+
+  private void prepare(Visit visit, boolean isCopy) {
+    visit.isCopy = isCopy;
+    visit.isInitial = container -> initial.stream().anyMatch(known -> known.refersTo(container));
+  }
+
   /// Writes the state. Does not close the stream.
   public void write(S state, OutputStream out) throws IOException {
+    write(state, false, out);
+  }
+
+  /// Writes a copy of the state, whose collections need only have the right contents.
+  public void writeCopy(S copy, OutputStream out) throws IOException {
+    write(copy, true, out);
+  }
+
+  private void write(S state, boolean isCopy, OutputStream out) throws IOException {
     try {
       JsonOutput json = new JsonOutput(Dialect.STATE, out);
+      prepare(json.visit, isCopy);
       shape.write(state, json);
       json.drain();
     } catch (RuntimeException failure) {
@@ -43,11 +84,26 @@ public final class JsonState<S> {
   /// refilled, so they keep their class and comparator. A missing field keeps its initial value.
   @SuppressWarnings("unchecked") // the shape is that of S
   public S read(InputStream in) throws IOException {
+    return (S) read(in, false);
+  }
+
+  /// Fails if [#read] would fail, or would not return what was written. Needs little memory,
+  /// however large the state is.
+  ///
+  /// @return the state, if it is small
+  @SuppressWarnings("unchecked") // the shape is that of S
+  public Optional<S> verify(InputStream in) throws IOException {
+    Object state = read(in, true);
+    return ReadBack.isDropped(state) ? Optional.empty() : Optional.of((S) state);
+  }
+
+  private Object read(InputStream in, boolean isTrial) throws IOException {
     try {
       JsonInput json = JsonInput.of(Dialect.STATE, in);
-      Object state = shape.readInto(factory.get(), json);
+      json.isTrial = isTrial;
+      Object state = shape.readInto(isTrial ? factory.get() : create(), json);
       json.end();
-      return (S) state;
+      return state;
     } catch (RuntimeException failure) {
       throw new JsonException("cannot read the state: " + failure, failure);
     }
@@ -58,7 +114,28 @@ public final class JsonState<S> {
   public OptionalLong digest(S state, int maxValues) throws IOException {
     try {
       Digest digest = new Digest(Dialect.STATE, maxValues);
+      prepare(digest.visit, false);
       return digest.finish(shape.digest(state, digest));
+    } catch (RuntimeException failure) {
+      throw new JsonException("cannot compute the digest of the state: " + failure, failure);
+    }
+  }
+
+  /// A hash of each whole field, by its class and name, to compare a state with a copy. It includes
+  /// the order of the state's own linked collections.
+  public Map<String, Long> hashFields(S state, boolean isCopy) throws IOException {
+    try {
+      Digest digest = new Digest(Dialect.STATE, Long.MAX_VALUE);
+      prepare(digest.visit, isCopy);
+      Map<String, Long> hashes = new LinkedHashMap<>();
+      @Nullable Object[] values = shape.values(state, digest.visit);
+      for (ObjectShape.Member member : shape.members()) {
+        digest.order = 1;
+        long contents = digest.field(member, values[hashes.size()]);
+        hashes.put(member.location(), Digest.mix(contents, digest.order));
+      }
+      var unused = digest.finish(0);
+      return hashes;
     } catch (RuntimeException failure) {
       throw new JsonException("cannot compute the digest of the state: " + failure, failure);
     }

@@ -138,7 +138,13 @@ final class Members {
   /// Gson wraps the exception of a constructor or an accessor, and adds all the arguments.
   private JsonException failed(String action, Exception failure) {
     Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
-    return new JsonException(action + Types.raw(type).getSimpleName() + ": " + cause, cause);
+    String advice =
+        cause instanceof IllegalAccessException
+            ? "; if the field is final, start the JVM with --enable-final-field-mutation=ALL-UNNAMED,"
+                + " or with com.google.gson on the module path"
+            : "";
+    return new JsonException(
+        action + Types.raw(type).getSimpleName() + ": " + cause + advice, cause);
   }
 
   private static final class PassThrough<T> extends TypeAdapter<T> {

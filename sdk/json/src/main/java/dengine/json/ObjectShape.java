@@ -1,12 +1,14 @@
 package dengine.json;
 
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A record, or in state also a class with fields, as a JSON object.
@@ -18,17 +20,26 @@ final class ObjectShape implements Shape {
   static final int REMOVED = -2;
 
   private static final int UNKNOWN = -1;
-  private static final int LAST_PASS = 2;
 
   private final Class<?> type;
   private final boolean isRecord;
+  private final boolean isValue;
   private final Members access;
   private final List<Member> members;
   private final Map<String, Integer> indexes;
+  private boolean hasRefills;
+  private @Nullable SkippedInitializers skipped;
 
   /// @param members filled in later, because a type may contain itself
   /// @param indexes of the members, by each name that is read
-  ObjectShape(Class<?> type, Members access, List<Member> members, Map<String, Integer> indexes) {
+  /// @param isValue whether a copy is as good as the object itself
+  ObjectShape(
+      Class<?> type,
+      Members access,
+      List<Member> members,
+      Map<String, Integer> indexes,
+      boolean isValue) {
+    this.isValue = isValue;
     this.indexes = indexes;
     this.type = type;
     this.isRecord = type.isRecord();
@@ -40,26 +51,50 @@ final class ObjectShape implements Shape {
     return members;
   }
 
+  /// The members that are also read under another name, by that name.
+  Map<String, Member> aliases() {
+    Map<String, Member> aliases = new TreeMap<>();
+    indexes.forEach(
+        (name, index) -> {
+          if (index >= 0 && !members.get(index).name().equals(name)) {
+            aliases.put(name, members.get(index));
+          }
+        });
+    return aliases;
+  }
+
   /// The shape of a whole state, whose collections are restored into those of `initial`.
   ObjectShape asRoot(Object initial) throws JsonException {
-    @Nullable Object[] values = access.get(initial);
-    List<Member> refilled = new ArrayList<>();
-    for (Member member : members) {
-      Object value = values[refilled.size()];
-      Shape shape = member.shape();
-      if (shape instanceof SharedShape shared
-          && shared.content() instanceof ContainerShape container
-          && Containers.canRefill(value)) {
-        shape = container.restoredInto(Objects.requireNonNull(value));
-      }
-      refilled.add(new Member(member.name(), member.nameHash(), member.location(), shape));
+    ObjectShape root = new ObjectShape(type, access, new ArrayList<>(members), indexes, isValue);
+    Refills.ofState(root.members, access.get(initial));
+    root.hasRefills = true;
+    return root;
+  }
+
+  /// Prepares a class in a state for what its initializers do. Called before the shape is shared.
+  void useInitializers(List<Field> fields) {
+    if (Stream.of(type.getDeclaredConstructors()).noneMatch(it -> it.getParameterCount() == 0)) {
+      skipped = new SkippedInitializers(type, fields, access);
+      return;
     }
-    return new ObjectShape(type, access, refilled, indexes);
+    try {
+      Refills.ofClass(members, fields, access.get(access.create(access.absent())));
+      hasRefills = members.stream().anyMatch(member -> member.shape() instanceof RefilledShape);
+    } catch (JsonException unusable) {
+      // The first snapshot with such an object reports that.
+    }
+  }
+
+  /// The values of an object's fields.
+  @Nullable Object[] fieldsOf(Object object) throws JsonException {
+    return access.get(object);
   }
 
   @Override
   public void write(Object value, JsonOutput out) throws IOException {
     @Nullable Object[] values = values(value, out.visit);
+    long start = out.length();
+    long references = out.references();
     out.open('{');
     for (int i = 0; i < values.length; i++) {
       Member member = members.get(i);
@@ -72,6 +107,11 @@ final class ObjectShape implements Shape {
     }
     out.unknownComponentsOf(value);
     out.close('}');
+    if (isRecord && out.dialect() == Dialect.STATE && out.length() > ReadBack.MAX_CHARS) {
+      if (out.length() - start > ReadBack.MAX_CHARS || out.references() > references) {
+        ReadBack.tryConstructor(access, type, values);
+      }
+    }
   }
 
   @Override
@@ -84,37 +124,60 @@ final class ObjectShape implements Shape {
         values[i] = optional.ofNull();
       }
     }
-    Object created = access.create(values);
+    if (in.isTrial && ReadBack.anyDropped(values)) {
+      return ReadBack.DROPPED;
+    }
+    if (skipped != null) {
+      skipped.complete(members, values);
+    }
+    if (hasRefills) {
+      return createAndFill(values);
+    }
+    Object created =
+        in.isTrial && isRecord ? ReadBack.create(access, members, values) : access.create(values);
     if (unknown != null) {
       in.foundUnknown(created, unknown.toString());
     }
     return created;
   }
 
+  /// Release 0.4.0 restored a bounded queue without its bound, so the contents may not fit.
+  private Object createAndFill(@Nullable Object[] read) throws JsonException {
+    Object created = access.create(withoutContents(read));
+    @Nullable Object[] replacements = access.absent();
+    Refills.fill(members, read, access.get(created), replacements);
+    return Stream.of(replacements).allMatch(value -> value == Members.Mark.ABSENT)
+        ? created
+        : access.set(created, replacements);
+  }
+
+  private static @Nullable Object[] withoutContents(@Nullable Object[] read) {
+    @Nullable Object[] values = read.clone();
+    for (int i = 0; i < values.length; i++) {
+      values[i] = values[i] instanceof ContainerShape.Contents ? Members.Mark.ABSENT : values[i];
+    }
+    return values;
+  }
+
   /// Reads a whole state. The collections are filled after the other fields are set.
   Object readInto(Object initial, JsonInput in) throws IOException {
-    @Nullable Object[] values = readFields(in, null);
-    @Nullable Object[] initialValues = access.get(initial);
-    @Nullable Object[] contents = values.clone();
-    for (int i = 0; i < values.length; i++) {
-      if (values[i] instanceof ContainerShape.Contents || values[i] == Members.Mark.ABSENT) {
-        values[i] = initialValues[i];
-      }
+    @Nullable Object[] read = readFields(in, null);
+    if (in.isTrial && ReadBack.anyDropped(read)) {
+      return ReadBack.DROPPED;
     }
+    @Nullable Object[] initialValues = access.get(initial);
+    @Nullable Object[] values = withoutContents(read);
     if (!isRecord) {
       access.set(initial, values);
     }
-    for (int pass = 0; pass <= LAST_PASS; pass++) {
-      for (int i = 0; i < values.length; i++) {
-        if (contents[i] instanceof ContainerShape.Contents items) {
-          Object target = Objects.requireNonNull(values[i], members.get(i).location());
-          if (pass(target) == pass) {
-            refill(members.get(i), items, target);
-          }
-        }
-      }
+    Refills.fill(members, read, initialValues, null);
+    if (!isRecord) {
+      return initial;
     }
-    return isRecord ? access.create(values) : initial;
+    for (int i = 0; i < values.length; i++) {
+      values[i] = values[i] == Members.Mark.ABSENT ? initialValues[i] : values[i];
+    }
+    return in.isTrial ? ReadBack.create(access, members, values) : access.create(values);
   }
 
   @Override
@@ -129,29 +192,12 @@ final class ObjectShape implements Shape {
     return Digest.mix('{', sum);
   }
 
-  /// A comparator may look up other fields, as for a queue of IDs that is sorted by what a map says
-  /// about them. So containers with comparators are filled last, and among them maps first.
-  private static int pass(Object container) {
-    if (Containers.comparator(container) == null) {
-      return 0;
-    }
-    return container instanceof Map ? 1 : LAST_PASS;
-  }
-
-  private static void refill(Member member, ContainerShape.Contents items, Object target)
-      throws JsonException {
-    try {
-      items.fill(target);
-    } catch (JsonException problem) {
-      throw problem.in(member.location());
-    }
-  }
-
-  private @Nullable Object[] values(Object value, Visit visit) throws JsonException {
+  /// The values of an object's fields, if they can be saved.
+  @Nullable Object[] values(Object value, Visit visit) throws JsonException {
     if (value.getClass() != type) {
       throw notExactly(value.getClass().getName(), type.getName());
     }
-    if (!isRecord && !members.isEmpty()) {
+    if (!isValue && !members.isEmpty()) {
       visit.mutable(value);
     }
     @Nullable Object[] values = access.get(value);
@@ -163,6 +209,9 @@ final class ObjectShape implements Shape {
         throw notExactly("an anonymous or local subclass", "its declared class")
             .in(members.get(i).location());
       }
+    }
+    if (hasRefills) {
+      Refills.requireViews(members, values, visit);
     }
     return values;
   }

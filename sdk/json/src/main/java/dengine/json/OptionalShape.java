@@ -55,7 +55,8 @@ record OptionalShape(
 
   @Override
   public Object read(JsonInput in) throws IOException {
-    return wrap.apply(content.read(in));
+    Object value = content.read(in);
+    return ReadBack.isDropped(value) ? value : wrap.apply(value);
   }
 
   @Override

@@ -13,7 +13,13 @@ public final class RequestName {
 
   /// The start of the first field's name, without control characters; empty if there is none.
   public static String of(byte[] json) {
-    String start = new String(json, 0, Math.min(json.length, MAX_BYTES), StandardCharsets.UTF_8);
+    return of(json, 0);
+  }
+
+  /// Like [#of(byte[])], for JSON that begins at an offset.
+  public static String of(byte[] bytes, int from) {
+    int length = Math.min(bytes.length - from, MAX_BYTES);
+    String start = new String(bytes, from, length, StandardCharsets.UTF_8);
     try {
       JsonInput in = JsonInput.of(Dialect.MESSAGE, start.getBytes(StandardCharsets.UTF_8));
       String name = in.open('{', '}') ? in.string() : "";

@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The types that have a text form.
@@ -46,7 +47,7 @@ final class Scalars {
     add(Double.class, "a double", ScalarShape.Kind.FLOATING, 0d, Double::valueOf);
     add(BigInteger.class, "an integer", ScalarShape.Kind.BIG, BigInteger.ZERO, BigInteger::new);
     add(BigDecimal.class, "a number", ScalarShape.Kind.BIG, BigDecimal.ZERO, BigDecimal::new);
-    text(UUID.class, "123e4567-e89b-12d3-a456-426614174000", UUID::fromString);
+    text(UUID.class, "123e4567-e89b-12d3-a456-426614174000", Scalars::uuid);
     text(Instant.class, "2030-01-31T10:15:00Z", Instant::parse);
     text(Duration.class, "PT1M30S", Duration::parse);
     text(Period.class, "P1M2D", Period::parse);
@@ -70,6 +71,16 @@ final class Scalars {
   static @Nullable ScalarShape of(Class<?> type) {
     ScalarShape shape = SHAPES.get(MethodType.methodType(type).wrap().returnType());
     return shape != null && type.isPrimitive() && type != void.class ? shape.asPrimitive() : shape;
+  }
+
+  /// The shape of the class with this simple name; null if there is none.
+  static @Nullable ScalarShape named(String name) {
+    return SHAPES.keySet().stream()
+        .flatMap(type -> Stream.of(type, MethodType.methodType(type).unwrap().returnType()))
+        .filter(type -> type.getSimpleName().equals(name))
+        .findFirst()
+        .map(Scalars::of)
+        .orElse(null);
   }
 
   /// Gson supplies the names, because release 0.3.0 honored its annotations, and wrote the keys of
@@ -125,6 +136,13 @@ final class Scalars {
           require(value >= min && value <= max);
           return box.apply(value);
         });
+  }
+
+  /// `UUID.fromString` pads groups that are too short, and truncates those that are too long.
+  private static Object uuid(String text) {
+    UUID value = UUID.fromString(text);
+    require(value.toString().equalsIgnoreCase(text));
+    return value;
   }
 
   private static Object character(String text) {

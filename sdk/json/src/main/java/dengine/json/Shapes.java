@@ -74,6 +74,7 @@ final class Shapes {
   Shape variants(Collection<Class<?>> types) {
     VariantShape shape = new VariantShape();
     types.forEach(type -> shape.add(type.getSimpleName(), type, of(type)));
+    classes.put(shape, Record.class);
     return shape;
   }
 
@@ -113,7 +114,7 @@ final class Shapes {
       }
       return OptionalShape.of(content);
     }
-    if (Types.isSealedInterface(raw)) {
+    if (Types.isSealedInterface(raw) || isSealedClass(raw)) {
       return sealed(type, raw);
     }
     if (Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)) {
@@ -125,7 +126,8 @@ final class Shapes {
     if (dialect == Dialect.STATE && isPlainClass(raw)) {
       ObjectShape shape = object(type, raw);
       requireConstructible(type, raw);
-      return shape;
+      shape.useInitializers(storedFields(raw));
+      return declare(type, shape);
     }
     throw unsupported(type);
   }
@@ -189,7 +191,7 @@ final class Shapes {
   /// Makes the shape of a record or a class known.
   private Shape declare(Type type, ObjectShape object) {
     TypeToken<?> token = TypeToken.get(type);
-    Shape shape = token.getRawType().isRecord() ? shareable(object, token) : object;
+    Shape shape = isValue(token.getRawType()) ? shareable(object, token) : object;
     known.put(token, shape);
     return shape;
   }
@@ -205,7 +207,8 @@ final class Shapes {
     List<Field> fields = storedFields(raw);
     fields.forEach(field -> requireNoAdapter(raw, field));
     List<ObjectShape.Member> members = new ArrayList<>();
-    ObjectShape shape = new ObjectShape(raw, members(type, fields), members, indexes(raw, fields));
+    ObjectShape shape =
+        new ObjectShape(raw, members(type, fields), members, indexes(raw, fields), isValue(raw));
     var unused = declare(type, shape);
     for (Field field : fields) {
       String location = raw.getSimpleName() + "." + field.getName();
@@ -221,9 +224,20 @@ final class Shapes {
     return shape;
   }
 
-  /// In a state, a data class is a class like any other.
+  /// In a state, a data class is created like any other class, but an `object` must stay unique.
   private boolean isDataClass(Class<?> raw) {
-    return (dialect == Dialect.MESSAGE || dialect == Dialect.ROW) && DataClass.is(raw);
+    return dialect == Dialect.STATE
+        ? DataClass.isObject(raw)
+        : dialect != Dialect.RELEASED && DataClass.is(raw);
+  }
+
+  private static boolean isValue(Class<?> raw) {
+    return raw.isRecord()
+        || (DataClass.is(raw) && fields(raw).allMatch(it -> Modifier.isFinal(it.getModifiers())));
+  }
+
+  private boolean isSealedClass(Class<?> raw) {
+    return dialect == Dialect.STATE && raw.isSealed() && Modifier.isAbstract(raw.getModifiers());
   }
 
   Members members(Type type, List<Field> fields) {

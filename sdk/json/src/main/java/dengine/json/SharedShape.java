@@ -13,7 +13,7 @@ record SharedShape(Shape content, Object kind) implements Shape {
   public void write(Object value, JsonOutput out) throws IOException {
     Visit.Earlier earlier = out.visit.earlier(value, kind);
     if (earlier != null) {
-      out.literal(Long.toString(earlier.result()));
+      out.reference(earlier.result());
       return;
     }
     long mutables = out.visit.mutables();
@@ -28,7 +28,11 @@ record SharedShape(Shape content, Object kind) implements Shape {
   public Object read(JsonInput in) throws IOException {
     int first = in.peek();
     if (first >= '1' && first <= '9') {
-      return in.earlier(in.scalar("a reference"), kind);
+      Object earlier = in.earlier(in.scalar("a reference"), kind);
+      // Release 0.4.0 could refer to a collection that is now restored in place.
+      return earlier instanceof ContainerShape.Contents contents
+          ? ((ContainerShape) content).create(contents)
+          : earlier;
     }
     int number = in.opened() + 1;
     Object value = content.read(in);

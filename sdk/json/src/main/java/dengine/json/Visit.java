@@ -2,6 +2,7 @@ package dengine.json;
 
 import java.util.IdentityHashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// One pass over a value, to write or hash it. Bounds the depth, and finds shared objects.
@@ -16,7 +17,19 @@ final class Visit {
   private static final Earlier EXCLUSIVE = new Earlier(new Object(), 0, 0);
 
   private final int maxDepth;
-  private final @Nullable Map<Object, Earlier> seen;
+  private @Nullable Map<Object, Earlier> seen;
+
+  /// The collections behind unmodifiable wrappers, to which nothing else may refer.
+  private @Nullable Map<Object, Object> viewed;
+
+  private @Nullable Wrappers wrappers;
+
+  /// The collections that the initializers of the state have created.
+  Predicate<Object> isInitial = container -> false;
+
+  /// Whether this is a copy of the state, whose collections need only have the right contents.
+  boolean isCopy;
+
   private long mutables;
   private int depth;
 
@@ -35,9 +48,45 @@ final class Visit {
 
   void mutable(Object value) throws JsonException {
     mutables++;
+    if (viewed != null && viewed.containsKey(value)) {
+      throw Containers.isViewed(value);
+    }
     if (seen != null && seen.putIfAbsent(value, EXCLUSIVE) != null) {
       throw shared(value);
     }
+  }
+
+  /// The collection behind a wrapper, or the value itself.
+  Object backing(Object value) {
+    if (!Wrappers.isWrapper(value)) {
+      return value;
+    }
+    wrappers = wrappers == null ? Wrappers.create() : wrappers;
+    return wrappers.backing(value);
+  }
+
+  /// Fails if the state can reach a wrapper's collection in another way.
+  void wrapped(Object wrapper, Object backing) throws JsonException {
+    if (seen != null && seen.containsKey(backing)) {
+      throw Containers.isViewed(wrapper);
+    }
+    viewed = viewed == null ? new IdentityHashMap<>() : viewed;
+    Object other = viewed.put(backing, wrapper);
+    if (other != null && !(Containers.isImmutable(wrapper) && Containers.isImmutable(other))) {
+      throw Containers.isViewed(wrapper);
+    }
+  }
+
+  /// Forgets what has been visited until the result is run, for contents that appear twice.
+  Runnable setAside() {
+    Map<Object, Earlier> seenBefore = seen;
+    Map<Object, Object> viewedBefore = viewed;
+    seen = new IdentityHashMap<>();
+    viewed = null;
+    return () -> {
+      seen = seenBefore;
+      viewed = viewedBefore;
+    };
   }
 
   /// How often this pass has come across something mutable.

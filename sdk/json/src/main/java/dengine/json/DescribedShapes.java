@@ -1,0 +1,146 @@
+package dengine.json;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Builds shapes from a [TypeGraph]. They accept the same JSON as the original ones, but create no
+/// objects, and can only read. Used once.
+final class DescribedShapes {
+  private static final Object ACCEPTED = new Object();
+
+  private interface Reader {
+    void read(JsonInput in) throws IOException;
+  }
+
+  private record Reading(Reader reader) implements Shape {
+    @Override
+    public Object read(JsonInput in) throws IOException {
+      reader.read(in);
+      return ACCEPTED;
+    }
+
+    @Override
+    public void write(Object value, JsonOutput out) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public long digest(Object value, Digest digest) {
+      throw new UnsupportedOperationException();
+    }
+  }
+
+  private final TypeGraph graph;
+
+  /// Filled before anything is read, so the shapes may refer to each other.
+  private final IdentityHashMap<TypeGraph.Type, Shape> shapes = new IdentityHashMap<>();
+
+  DescribedShapes(TypeGraph graph) {
+    this.graph = graph;
+    graph.types().forEach(type -> shapes.put(type, create(type)));
+  }
+
+  Shape root() {
+    return Objects.requireNonNull(shapes.get(graph.root()));
+  }
+
+  private Shape create(TypeGraph.Type type) {
+    return switch (type.kind()) {
+      case SCALAR -> scalar(type.name());
+      case ENUM -> constants(type);
+      case BYTES -> new BytesShape(new ArrayShape(byte.class, scalar("byte")));
+      case OPTIONAL -> new Reading(in -> in.value(content(type)));
+      case LIST -> new Reading(in -> readList(type, in));
+      case MAP -> new Reading(in -> readMap(type, in));
+      case RECORD -> new Reading(in -> readRecord(type, in));
+      case VARIANTS -> new Reading(in -> readVariant(type, in));
+    };
+  }
+
+  private static Shape scalar(String name) {
+    Shape shape = Scalars.named(name);
+    if (shape == null) {
+      throw new IllegalArgumentException("unknown type " + name);
+    }
+    return shape;
+  }
+
+  private static Shape constants(TypeGraph.Type type) {
+    Function<String, Object> parser =
+        text -> Objects.requireNonNull(type.parts().getOrDefault(text, type.aliases().get(text)));
+    String description = "one of " + type.parts().keySet();
+    return new ScalarShape(
+        description, ScalarShape.Kind.TEXT, false, null, parser, String::valueOf);
+  }
+
+  private @Nullable Shape part(TypeGraph.Type type, String name) {
+    boolean known = type.parts().containsKey(name) || type.aliases().containsKey(name);
+    return known ? shapes.get(graph.part(type, name)) : null;
+  }
+
+  private Shape required(TypeGraph.Type type, String name) throws JsonException {
+    Shape shape = part(type, name);
+    if (shape == null) {
+      throw new JsonException(
+          JsonException.quote(name) + " is not one of " + type.parts().keySet());
+    }
+    return shape;
+  }
+
+  private Shape content(TypeGraph.Type optional) throws JsonException {
+    if (graph.part(optional, TypeGraph.VALUE).kind() == TypeGraph.Kind.OPTIONAL) {
+      throw new JsonException("an optional cannot contain another one");
+    }
+    return required(optional, TypeGraph.VALUE);
+  }
+
+  private void readList(TypeGraph.Type type, JsonInput in) throws IOException {
+    Shape element = required(type, TypeGraph.VALUE);
+    for (boolean more = in.open('[', ']'); more; more = in.more(']')) {
+      var unused = in.value(element);
+    }
+  }
+
+  private void readMap(TypeGraph.Type type, JsonInput in) throws IOException {
+    Shape keys = required(type, TypeGraph.KEY);
+    Shape values = required(type, TypeGraph.VALUE);
+    List<@Nullable Object> items = new ArrayList<>();
+    if (keys instanceof ScalarShape scalar) {
+      for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
+        var unusedKey = scalar.parse(in.name(), in.dialect());
+        var unusedValue = in.value(values);
+      }
+    } else {
+      for (boolean more = in.open('[', ']'); more; more = in.more(']')) {
+        ContainerShape.readPair(in, keys, values, items);
+        items.clear();
+      }
+    }
+  }
+
+  private void readRecord(TypeGraph.Type type, JsonInput in) throws IOException {
+    for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
+      String name = in.name();
+      Shape shape = part(type, name);
+      if (shape == null && !in.skipDefault()) {
+        throw new JsonException(type.name() + " has no field " + JsonException.quote(name));
+      }
+      try {
+        var unused = shape == null ? null : in.value(shape);
+      } catch (JsonException problem) {
+        throw problem.in(type.name() + "." + name);
+      }
+    }
+  }
+
+  private void readVariant(TypeGraph.Type type, JsonInput in) throws IOException {
+    for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
+      var unused = required(type, in.name()).read(in);
+    }
+  }
+}
