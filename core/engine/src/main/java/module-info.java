@@ -8,6 +8,7 @@ module dengine.engine {
   requires transitive dengine.raft;
 
   exports dengine.engine;
+  exports dengine.engine.application;
   exports dengine.engine.file;
   exports dengine.engine.identity;
   exports dengine.engine.latency;

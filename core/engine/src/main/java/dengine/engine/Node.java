@@ -2,6 +2,7 @@ package dengine.engine;
 
 import static dengine.engine.Waiting.join;
 
+import dengine.engine.application.ServiceSupport;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.PendingMembershipChange;
@@ -12,9 +13,9 @@ import dengine.engine.loop.EventLoop;
 import dengine.engine.loop.ForwardedCalls;
 import dengine.engine.loop.LeadershipView;
 import dengine.engine.loop.LifecycleFeed;
+import dengine.engine.loop.NodeServices;
 import dengine.engine.loop.Readiness;
 import dengine.engine.loop.ReplicaMonitor;
-import dengine.engine.loop.ServiceSupport;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.quota.DataQuota;
 import dengine.engine.recovery.NodeParts;
@@ -123,7 +124,7 @@ public final class Node implements AutoCloseable {
             self -> NodeLifecycle.components(parts, recovery, self, this::stopItself),
             self -> NodeLifecycle.monitor(parts, raft, self, policy),
             this::stopItself);
-    this.services = new ServiceSupport(loop, quota, this::stopItself);
+    this.services = new NodeServices(loop, quota, this::stopItself);
   }
 
   void start() {

@@ -1,5 +1,6 @@
 package dengine.engine;
 
+import dengine.engine.application.ApplicationCode;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.log.LogReader;
@@ -40,6 +41,9 @@ final class NodeLifecycle {
   /// Short, because the callback may be the one that is closing the node.
   private static final Duration CALLBACK_TIMEOUT = Duration.ofSeconds(1);
 
+  /// Leaves a third of the time after which Kubernetes kills a pod by default.
+  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(20);
+
   private final int id;
   private final AtomicInteger unfinishedCallbacks = new AtomicInteger();
   private final NodeParts parts;
@@ -59,6 +63,9 @@ final class NodeLifecycle {
   /// The transfer of leadership before a graceful end. Written by the thread that runs the
   /// shutdown.
   private @Nullable CompletableFuture<Void> transfer;
+
+  /// The snapshot after the last batch. Written by the thread that runs the shutdown.
+  private CompletableFuture<?> lastSnapshot = CompletableFuture.completedFuture(null);
 
   NodeLifecycle(NodeParts parts) {
     this.id = parts.identity().nodeId();
@@ -267,6 +274,8 @@ final class NodeLifecycle {
             .then(components.applier()::close)
             .then(components.transport()::close)
             .then(components.ticker()::close)
+            .thenAwait(() -> hasStartedSnapshot(components), parts.options().closeTimeout())
+            .thenAwait(() -> lastSnapshot.isDone(), SNAPSHOT_TIMEOUT)
             .then(components.writer()::close)
             .then(components.reader()::close)
             .then(components.snapshots()::close)
@@ -284,6 +293,24 @@ final class NodeLifecycle {
       closing.set(false); // otherwise no later call could try again
       throw noThread;
     }
+  }
+
+  /// Starts a snapshot after the last batch, so that the next release of the application has no
+  /// commands to replay. Returns false if the state machine is still busy.
+  private boolean hasStartedSnapshot(EventLoop.Components components) {
+    ApplicationCode application = ApplicationCode.of(parts.stateMachine());
+    SnapshotPolicy policy = parts.options().snapshots().policy();
+    boolean hasSnapshots = policy.isDue(Long.MAX_VALUE - 1, Long.MAX_VALUE - 1, Long.MAX_VALUE - 1);
+    if (cause != null || !hasSnapshots || application.equals(ApplicationCode.NONE)) {
+      return true;
+    }
+    if (!components.applier().isIdle()) {
+      return false;
+    }
+    if (!components.applier().isPaused() && application.needsSnapshotAtStop()) {
+      lastSnapshot = components.snapshots().taker().request();
+    }
+    return true;
   }
 
   /// Whether reads are rejected, and callers have their results.

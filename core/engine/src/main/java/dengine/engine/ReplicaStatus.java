@@ -29,8 +29,8 @@ public record ReplicaStatus(
 
   /// Whether a member's state can be trusted. Later releases may add cases.
   public enum State {
-    /// Nothing is known: the member is unreachable, runs release 0.2.0 or earlier, has no digest,
-    /// or has not reached an index at which a majority could be compared.
+    /// Nothing is known: the member is unreachable, runs release 0.2.0 or earlier, has no digest
+    /// of its state, or has not reached an index at which a majority could be compared.
     NOT_COMPARED,
     /// Its state equals that of a majority of the voters.
     AGREES,

@@ -14,7 +14,8 @@ final class DataFiles {
   /// Includes the files of the key-value store. `docs/internals/disk-formats.md` lists them all.
   private static final Pattern NAMED =
       Pattern.compile(
-          "(LOCK|IDENTITY|RECOVERED|PROBE|ACCESS|DRAINED|COMMITTED|ORIGIN|QUARANTINE|NOSTATE)"
+          "(LOCK|IDENTITY|RECOVERED|PROBE|ACCESS|DRAINED|COMMITTED|ORIGIN|QUARANTINE|NOSTATE"
+              + "|OUTCOMES|SCHEMAS)"
               + "(\\.tmp|\\.new|\\.recovered)?|evidence\\.snap|state|recovery\\.tmp");
 
   private static final List<String> SUFFIXES =

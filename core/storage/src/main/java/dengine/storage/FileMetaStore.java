@@ -5,8 +5,11 @@ import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageException;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
+import dengine.storage.file.DiskErrors;
 import dengine.storage.file.FormatVersion;
 import dengine.storage.log.SegmentedLogStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -21,13 +24,22 @@ final class FileMetaStore implements MetaStore {
   private static final String COMMITTED = "COMMITTED";
   private static final String ORIGIN = "ORIGIN";
   static final String ORIGIN_TEMPORARY = "ORIGIN.tmp";
+  private static final String OUTCOMES = "OUTCOMES";
+  private static final String SCHEMAS = "SCHEMAS";
+  static final String SCHEMAS_TEMPORARY = "SCHEMAS.tmp";
   private static final int MAX_RECORD_BYTES = 4 << 10;
+  private static final int MAX_SCHEMAS_BYTES = 16 << 20;
 
   private final Disk disk;
   private final Path directory;
   private final Identity expected;
   private volatile Optional<IdentityFile> stored;
   private @Nullable SegmentedLogStore log;
+
+  /// Stays open, because it is written after every batch. Guarded by this object's monitor.
+  private Disk.@Nullable File outcomes;
+
+  private boolean closed;
 
   /// The format that the cluster versions need which the node has recorded since its start. It
   /// records those that it finds on disk too.
@@ -192,9 +204,56 @@ final class FileMetaStore implements MetaStore {
     SmallFiles.overwrite(disk, directory, COMMITTED, bytes);
   }
 
+  @Override
+  public Optional<byte[]> outcomeRecord() {
+    return read(OUTCOMES);
+  }
+
+  @Override
+  public synchronized void setOutcomeRecord(byte[] bytes) {
+    if (closed) {
+      return;
+    }
+    try {
+      outcomes = outcomes == null ? SmallFiles.openOrCreate(disk, directory, OUTCOMES) : outcomes;
+      outcomes.write(ByteBuffer.wrap(bytes), 0);
+    } catch (IOException failure) {
+      closeOutcomes();
+      throw DiskErrors.of("write", directory.resolve(OUTCOMES), bytes.length, failure);
+    }
+  }
+
+  synchronized void close() {
+    closed = true;
+    closeOutcomes();
+  }
+
+  private void closeOutcomes() {
+    try (Disk.File unused = outcomes) {
+      outcomes = null;
+    } catch (IOException neverSynced) {
+      // An outdated record is safe.
+    }
+  }
+
+  @Override
+  public Optional<byte[]> memberSchemas() {
+    return read(SCHEMAS, MAX_SCHEMAS_BYTES);
+  }
+
+  @Override
+  public void setMemberSchemas(byte[] bytes) {
+    SmallFiles.delete(disk, directory, SCHEMAS_TEMPORARY); // left by a failed attempt
+    SmallFiles.replace(disk, directory, SCHEMAS, SCHEMAS_TEMPORARY, bytes);
+  }
+
   private Optional<byte[]> read(String name) {
+    return read(name, MAX_RECORD_BYTES);
+  }
+
+  private Optional<byte[]> read(String name, int maxBytes) {
     return SmallFiles.exists(disk, directory, name)
-        ? Optional.of(SmallFiles.read(disk, directory.resolve(name), MAX_RECORD_BYTES))
+        ? Optional.of(SmallFiles.read(disk, directory.resolve(name), maxBytes))
         : Optional.empty();
   }
 

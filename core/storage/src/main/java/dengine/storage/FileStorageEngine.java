@@ -204,6 +204,7 @@ public final class FileStorageEngine implements StorageEngine {
     try {
       log.close();
     } finally {
+      meta.close();
       deletion.close();
       release(lock);
     }
@@ -244,6 +245,7 @@ public final class FileStorageEngine implements StorageEngine {
           || BackgroundDeletion.isRetired(file)
           || name.equals(IdentityFile.TEMPORARY)
           || name.equals(FileMetaStore.ORIGIN_TEMPORARY)
+          || name.equals(FileMetaStore.SCHEMAS_TEMPORARY)
           || name.equals(QuarantineFile.TEMPORARY)
           || name.equals(DirectoryFence.PROBE)) {
         disk.delete(file);

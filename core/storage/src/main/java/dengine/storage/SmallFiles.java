@@ -50,7 +50,7 @@ final class SmallFiles {
     }
   }
 
-  private static Disk.File openOrCreate(Disk disk, Path directory, String name) throws IOException {
+  static Disk.File openOrCreate(Disk disk, Path directory, String name) throws IOException {
     try {
       return disk.open(directory.resolve(name));
     } catch (IOException failure) {

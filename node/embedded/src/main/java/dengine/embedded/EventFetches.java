@@ -2,11 +2,13 @@ package dengine.embedded;
 
 import dengine.api.DEngineException;
 import dengine.api.RateLimitedException;
+import dengine.engine.Node;
 import dengine.engine.spi.Clock;
 import dengine.grpc.call.WireError;
 import dengine.grpc.service.RemoteService.Events;
 import dengine.machine.service.EventCursor;
 import dengine.machine.service.ServiceWorker;
+import dengine.proto.v1.EventSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +31,7 @@ final class EventFetches {
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   private final ServiceWorker worker;
+  private final Node node;
   private final Clock clock;
   private final int limit;
   private final Semaphore slots;
@@ -39,9 +42,10 @@ final class EventFetches {
   private final AtomicLong lastId = new AtomicLong();
   private volatile @Nullable Supplier<DEngineException> closed;
 
-  EventFetches(ServiceWorker worker, Clock clock, int limit) {
+  EventFetches(ServiceWorker worker, Node node, int limit) {
+    this.node = node;
     this.worker = worker;
-    this.clock = clock;
+    this.clock = node.clock();
     this.limit = limit;
     this.slots = new Semaphore(limit);
   }
@@ -49,16 +53,18 @@ final class EventFetches {
   /// Waits for the events after a position.
   ///
   /// @throws DEngineException if the position is invalid, or too many subscribers are waiting
-  CompletableFuture<Events> start(long after, Duration wait) {
+  CompletableFuture<Events> start(long after, EventSource source, Duration wait) {
     if (!slots.tryAcquire()) {
       throw new RateLimitedException(
           "this node has reached its limit of " + limit + " subscribers; use another node",
           RETRY_AFTER);
     }
     Long id = lastId.incrementAndGet();
-    Fetch fetch = new Fetch(after, clock.nanoTime() + wait.toNanos());
+    Fetch fetch = new Fetch(after, source, clock.nanoTime() + wait.toNanos());
     try {
-      fetch.read(worker.subscribe(after, fetch));
+      fetch.read(
+          worker.subscribe(
+              after, new EventCursor.Source(source.getNodeId(), source.getAppliedIndex()), fetch));
     } catch (DEngineException invalid) {
       fetch.page.completeExceptionally(invalid);
     }
@@ -81,7 +87,7 @@ final class EventFetches {
     long now = clock.nanoTime();
     for (Fetch fetch : waiting.values()) {
       if (now - fetch.due >= 0) {
-        fetch.page.complete(new Events(fetch.after, List.of()));
+        fetch.page.complete(new Events(fetch.after, List.of(), fetch.source));
       }
     }
   }
@@ -98,14 +104,16 @@ final class EventFetches {
   }
 
   /// Collects one page. The events are owned by the thread that delivers them.
-  private static final class Fetch implements EventCursor.Receiver {
+  private final class Fetch implements EventCursor.Receiver {
     final CompletableFuture<Events> page = new CompletableFuture<>();
     final long after;
     final long due;
+    final EventSource source;
     private final List<byte[]> events = new ArrayList<>();
     private long bytes;
 
-    Fetch(long after, long due) {
+    Fetch(long after, EventSource source, long due) {
+      this.source = source;
       this.after = after;
       this.due = due;
     }
@@ -124,6 +132,11 @@ final class EventFetches {
     }
 
     @Override
+    public boolean isRemote() {
+      return true;
+    }
+
+    @Override
     public boolean isReady() {
       return bytes < PAGE_BYTES && !page.isDone();
     }
@@ -137,8 +150,16 @@ final class EventFetches {
     @Override
     public void paused() {
       if (!events.isEmpty()) {
-        page.complete(new Events(after, List.copyOf(events)));
+        page.complete(new Events(after, List.copyOf(events), here()));
       }
     }
+  }
+
+  /// The source of a position that this node hands out now.
+  EventSource here() {
+    return EventSource.newBuilder()
+        .setNodeId(node.id())
+        .setAppliedIndex(node.appliedIndex())
+        .build();
   }
 }

@@ -19,6 +19,10 @@ final class ReadLane {
     this.maxWaiting = maxWaiting;
   }
 
+  int maxWaiting() {
+    return maxWaiting;
+  }
+
   /// Starts or queues a task. Returns false if the queue is full.
   boolean offer(Runnable task) {
     synchronized (this) {

@@ -129,12 +129,15 @@ final class ReadQueues {
     return new ReadScheduler() {
       @Override
       public <T> CompletableFuture<T> submit(Supplier<T> lookup) {
-        Read<T> read = new Read<>(lookup, deadline);
+        Read<T> read = new Read<>(lookup, clock, deadline);
         if (!expectsLargeValues() || Thread.currentThread().equals(mayCopy)) {
-          read.attempt(() -> store.withoutWaiting(lookup), read::moveToDisk);
+          read.attempt(() -> store.withoutWaiting(lookup), () -> read.moveTo(disk, "disk reads"));
         } else {
           Attempt<T> cached = () -> store.withoutWaiting(read::unlessLate);
-          read.enqueue(values, "point reads", () -> read.attempt(cached, read::moveToDisk));
+          read.enqueue(
+              values,
+              "point reads",
+              () -> read.attempt(cached, () -> read.moveTo(disk, "disk reads")));
         }
         return read.result;
       }
@@ -147,9 +150,12 @@ final class ReadQueues {
     return new ReadScheduler() {
       @Override
       public <T> CompletableFuture<T> submit(Supplier<T> lookup) {
-        Read<T> read = new Read<>(lookup, deadline);
+        Read<T> read = new Read<>(lookup, clock, deadline);
         Attempt<T> limited = () -> ReadBudget.within(budgetBytes, read::unlessLate);
-        read.enqueue(small, "range reads", () -> read.attempt(limited, read::moveToLarge));
+        read.enqueue(
+            small,
+            "range reads",
+            () -> read.attempt(limited, () -> read.moveTo(large, "range reads")));
         return read.result;
       }
     };
@@ -157,12 +163,19 @@ final class ReadQueues {
 
   /// Schedules a read that is known to be large.
   ReadScheduler large(Duration timeout) {
-    long deadline = deadline(timeout);
+    return inLane(large, "range reads", clock, timeout);
+  }
+
+  /// Schedules a read in one lane.
+  ///
+  /// @param kind names the lane's reads in an error
+  static ReadScheduler inLane(ReadLane lane, String kind, Clock clock, Duration timeout) {
+    long deadline = clock.nanoTime() + timeout.toNanos();
     return new ReadScheduler() {
       @Override
       public <T> CompletableFuture<T> submit(Supplier<T> lookup) {
-        Read<T> read = new Read<>(lookup, deadline);
-        read.moveToLarge();
+        Read<T> read = new Read<>(lookup, clock, deadline);
+        read.moveTo(lane, kind);
         return read.result;
       }
     };
@@ -178,13 +191,15 @@ final class ReadQueues {
   }
 
   /// A lookup on its way through the lanes.
-  private final class Read<T> {
+  private static final class Read<T> {
+    private final Clock clock;
 
     private final Supplier<T> lookup;
     private final long deadline;
     private final CompletableFuture<T> result = new CompletableFuture<>();
 
-    Read(Supplier<T> lookup, long deadline) {
+    Read(Supplier<T> lookup, Clock clock, long deadline) {
+      this.clock = clock;
       this.lookup = lookup;
       this.deadline = deadline;
     }
@@ -202,19 +217,18 @@ final class ReadQueues {
       }
     }
 
-    void moveToLarge() {
-      enqueue(large, "range reads", this::finish);
-    }
-
-    void moveToDisk() {
-      enqueue(disk, "disk reads", this::finish);
+    void moveTo(ReadLane lane, String kind) {
+      enqueue(lane, kind, this::finish);
     }
 
     void enqueue(ReadLane lane, String kind, Runnable task) {
       if (!lane.offer(task)) {
         result.completeExceptionally(
             new RateLimitedException(
-                MAX_WAITING + " " + kind + " are already queued on this node; send fewer at a time",
+                lane.maxWaiting()
+                    + " "
+                    + kind
+                    + " are already queued on this node; send fewer at a time",
                 RETRY_AFTER));
       }
     }

@@ -13,6 +13,7 @@ import dengine.grpc.service.RemoteService;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.session.CallerTable;
+import dengine.proto.v1.EventSource;
 import dengine.raft.Ticket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -56,7 +57,7 @@ final class RemoteCallers implements RemoteService {
     this.node = host.node();
     this.cluster = host.cluster();
     this.execution = execution;
-    this.fetches = new EventFetches(service.worker(), node.clock(), MAX_SUBSCRIBERS);
+    this.fetches = new EventFetches(service.worker(), node, MAX_SUBSCRIBERS);
   }
 
   @Override
@@ -238,18 +239,20 @@ final class RemoteCallers implements RemoteService {
   }
 
   @Override
-  public CompletableFuture<Events> events(OptionalLong after, Duration wait, Duration deadline) {
+  public CompletableFuture<Events> events(
+      OptionalLong after, EventSource source, Duration wait, Duration deadline) {
     try {
       requireEvents();
       if (after.isPresent()) {
-        return fetches.start(after.getAsLong(), wait);
+        return fetches.start(after.getAsLong(), source, wait);
       }
       requireLeader();
     } catch (DEngineException rejected) {
       return CompletableFuture.failedFuture(rejected);
     }
     CompletableFuture<Events> result = new CompletableFuture<>();
-    pass(service.lastEvent(deadline), result, last -> new Events(last, List.of()));
+    EventSource here = fetches.here();
+    pass(service.lastEvent(deadline), result, last -> new Events(last, List.of(), here));
     return result;
   }
 

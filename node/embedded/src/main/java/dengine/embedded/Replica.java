@@ -177,7 +177,11 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
   public R submit(C command, Duration deadline) {
     requireMayBlock();
     CompletableFuture<Supplier<R>> outcome = new CompletableFuture<>();
-    send(command, deadline, (result, failure) -> outcome.complete(() -> resultOf(result, failure)));
+    send(
+        command,
+        false,
+        deadline,
+        (result, failure) -> outcome.complete(() -> resultOf(result, failure)));
     try {
       return outcome.get().get();
     } catch (InterruptedException interrupted) {
@@ -196,10 +200,20 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
 
   /// Like [#submitAsync(Object)], with another deadline.
   public CompletableFuture<R> submitAsync(C command, Duration deadline) {
+    return submitAsync(command, false, deadline);
+  }
+
+  /// Like [#submitAsync(Object)], but never forwards the command to another node.
+  CompletableFuture<R> submitAsLeader(C command) {
+    return submitAsync(command, true, config().deadline());
+  }
+
+  private CompletableFuture<R> submitAsync(C command, boolean onlyAsLeader, Duration deadline) {
     CompletableFuture<R> future = new CompletableFuture<>();
     try {
       send(
           command,
+          onlyAsLeader,
           deadline,
           (result, failure) -> callbacks.execute(() -> complete(future, result, failure)));
     } catch (InvalidRequestException invalid) {
@@ -217,7 +231,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     }
   }
 
-  private void send(C command, Duration deadline, Completion completion) {
+  private void send(C command, boolean onlyAsLeader, Duration deadline, Completion completion) {
     Duration timeout = checked(deadline);
     byte[] payload = access.encode(Objects.requireNonNull(command, "command"));
     if (payload.length > maxCommandBytes) {
@@ -232,7 +246,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
       throw new InvalidRequestException(
           "the command's requiredVersion", version, "at most the newestVersion, " + newest);
     }
-    submitter.submit(payload, version, timeout, completion);
+    submitter.submit(payload, version, onlyAsLeader, timeout, completion);
   }
 
   @SuppressWarnings({"unchecked", "NullAway"}) // it is what the state machine returned, as an R
@@ -283,7 +297,8 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     return reads.read(lookup(query, timeout), policy, timeout);
   }
 
-  /// Like [#read(Function)], without blocking.
+  /// Like [#read(Function)], without blocking. A few queries run at a time, and one whose deadline
+  /// passes while it waits for the others is not run.
   public <T extends @Nullable Object> CompletableFuture<T> readAsync(Function<? super M, T> query) {
     return readAsync(query, config().defaultReadPolicy());
   }

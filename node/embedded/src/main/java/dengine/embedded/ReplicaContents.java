@@ -58,6 +58,9 @@ final class ReplicaContents<M, C, R extends @Nullable Object>
         new DeduplicatingMachine(
             access.name(), access.machine(), DeduplicatingMachine.MAX_SESSIONS, submitter);
     machine.recoverSessions(storage);
+    if (access instanceof MachineAccess.Simple<?, ?> simple) {
+      simple.machine().recordIn(storage, setup.clock);
+    }
     return machine;
   }
 

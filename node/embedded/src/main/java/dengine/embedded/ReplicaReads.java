@@ -13,13 +13,21 @@ import org.jspecify.annotations.Nullable;
 /// Runs the queries of a [Replica], on any node. Any thread.
 ///
 /// @param callbacks runs asynchronous queries and completes their futures
-record ReplicaReads(NodeReads reads, Executor callbacks) {
+record ReplicaReads(NodeReads reads, Executor callbacks, ReadLane lane) {
+  private static final int MIN_RUNNING = 4;
+  private static final int MAX_WAITING = 1 << 16;
 
   /// Holds a result, which may be null.
   private record Found<T extends @Nullable Object>(T value) {}
 
   ReplicaReads(Node node, NodeErrors errors, Executor callbacks) {
-    this(new NodeReads(node, errors), callbacks);
+    this(
+        new NodeReads(node, errors),
+        callbacks,
+        new ReadLane(
+            callbacks,
+            Math.max(MIN_RUNNING, Runtime.getRuntime().availableProcessors()),
+            MAX_WAITING));
   }
 
   private static RequestContext context(Duration deadline) {
@@ -42,18 +50,17 @@ record ReplicaReads(NodeReads reads, Executor callbacks) {
             result.completeExceptionally(failure);
           }
         };
-    callbacks.execute(
-        () -> {
-          try {
-            var read = reads.readAsync(context(deadline), effective(policy), lookup, callbacks);
-            var unused =
-                read.isDone()
-                    ? read.whenComplete(finish)
-                    : read.whenCompleteAsync(finish, callbacks);
-          } catch (Throwable failure) {
-            result.completeExceptionally(failure);
-          }
-        });
+    RequestContext context = context(deadline);
+    ReadScheduler scheduler = ReadQueues.inLane(lane, "queries", reads.node().clock(), deadline);
+    try {
+      var unused =
+          reads
+              .readScheduled(context, effective(policy), lookup, scheduler)
+              .whenComplete(
+                  (found, failure) -> callbacks.execute(() -> finish.accept(found, failure)));
+    } catch (RuntimeException failure) {
+      result.completeExceptionally(failure);
+    }
     return result;
   }
 

@@ -1,5 +1,6 @@
 package dengine.embedded;
 
+import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
 import dengine.engine.spi.Clock;
@@ -69,6 +70,22 @@ record RunningService<S, E>(
             replica.submitAsync(
                 new ServiceEntry.Call(time, ticket, command),
                 Duration.ofNanos(Math.max(1, due - clock.nanoTime()))));
+  }
+
+  /// Sets the replicated time of day to that of the clocks, and returns it.
+  CompletableFuture<Long> resetTimeOfDay(Duration deadline) {
+    long due = replica.node().clock().nanoTime() + Replica.checked(deadline).toNanos();
+    // After a read, this node knows the cluster's version.
+    return Futures.then(
+        Futures.then(lastEvent(deadline), unused -> worker.awaitTimeOfDay(due)),
+        time -> {
+          if (!ServiceEntry.areAllKnownTo(replica.node())) {
+            throw new InvalidRequestException(
+                "the time of day can only be reset once all members run release 0.5.0 or later");
+          }
+          var reset = replica.submitAsync(new ServiceEntry.ResetTime(time), deadline);
+          return LocalCalls.map(reset, done -> time);
+        });
   }
 
   @Override

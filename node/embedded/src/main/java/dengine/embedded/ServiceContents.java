@@ -44,7 +44,7 @@ final class ServiceContents<S, E> implements NodeSetup.Contents<ServiceReplica<S
     var inner = replica.attach(host);
     var worker =
         new ServiceWorker(
-            host.node(), setup.execution, feed(machine), activity, inner::submitAsync);
+            host.node(), setup.execution, feed(machine), activity, inner::submitAsLeader);
     worker.start();
     var service = new RunningService<>(inner, types, activity, worker);
     return new ServiceReplica<>(host, service, new RemoteCallers(service, host, setup.execution));

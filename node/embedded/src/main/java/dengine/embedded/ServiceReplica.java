@@ -24,6 +24,7 @@ import dengine.server.config.ServerConfig;
 import dengine.storage.StorageOptions;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -177,6 +178,16 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   public void removeConsumer(String name) {
     service.worker().stopConsumer(name);
     var unused = replica.submit(new ServiceEntry.RemoveConsumer(name));
+  }
+
+  /// Sets the service's time of day to that of the nodes' clocks, even if that is earlier. Use it
+  /// after most of the clocks were ahead. Timers that have fired early do not fire again.
+  ///
+  /// @return the new time of day
+  public Instant resetTimeOfDay() {
+    replica.requireMayBlock();
+    return Instant.ofEpochMilli(
+        LocalCalls.await(service.resetTimeOfDay(config().deadline()), true));
   }
 
   private EventCursor.Receiver receiver(SideEffect<E> action) {

@@ -10,6 +10,8 @@ import com.google.gson.reflect.TypeToken;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dengine.json.Json;
+import dengine.json.TypeGraph;
+import dengine.machine.definition.DescribedCodec;
 import java.io.IOException;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.ParameterizedType;
@@ -68,8 +70,7 @@ final class JsonFormat<T> {
   /// Prefers the current implementation, and reports its error if neither supports the type.
   static <T> Codec<T> codec(Class<T> type) {
     try {
-      Json<T> json = Json.variantsAsReleased(type);
-      return Codec.of(json::encode, json::decode);
+      return new Current<>(Json.variantsAsReleased(type));
     } catch (IllegalArgumentException unsupported) {
       try {
         JsonFormat<T> json = new JsonFormat<>(type);
@@ -80,6 +81,23 @@ final class JsonFormat<T> {
         unsupported.addSuppressed(alsoUnsupported);
         throw unsupported;
       }
+    }
+  }
+
+  private record Current<T>(Json<T> json) implements Codec<T>, DescribedCodec {
+    @Override
+    public byte[] encode(T value) throws IOException {
+      return json.encode(value);
+    }
+
+    @Override
+    public T decode(byte[] bytes) throws IOException {
+      return json.decode(bytes);
+    }
+
+    @Override
+    public TypeGraph types() {
+      return json.describe();
     }
   }
 

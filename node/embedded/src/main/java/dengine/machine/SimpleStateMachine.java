@@ -38,8 +38,8 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   /// Writes the whole state for a snapshot. The stream writes to memory, and commands wait until
   /// this method returns. Flush any buffer that you put in front of it.
   ///
-  /// If the factory creates new instances, a snapshot of up to 16 MiB is loaded into one as a
-  /// check. It is discarded with a warning if [#load] throws or the [#digest] differs.
+  /// If the factory creates new instances and the heap has room, the snapshot is loaded into one as
+  /// a check. It is discarded with a warning if [#load] throws or the [#digest] differs.
   void save(OutputStream out) throws IOException;
 
   /// Replaces the whole state with one that [#save] wrote, on this node or another.
@@ -62,8 +62,9 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   default void advance(long index, long timeMillis) {}
 
   /// A hash of the whole state, by which the cluster finds and repairs a node that differs. Equal
-  /// states must have equal digests in every process. It is called a few times per second while
-  /// commands wait, so keep a running sum if the state is large.
+  /// states must have equal digests in every process. It is called at least a few times per second
+  /// while commands wait, so keep a running sum if the state is large. If it throws, the state is
+  /// not compared. After a crash, it also verifies the replay of the log.
   ///
   /// @return empty (the default) if the nodes should not compare their states
   default OptionalLong digest() {

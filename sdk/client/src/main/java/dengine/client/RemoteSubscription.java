@@ -11,6 +11,7 @@ import dengine.client.connection.ClusterKey;
 import dengine.client.connection.ServiceCommands;
 import dengine.json.Json;
 import dengine.proto.v1.EventPage;
+import dengine.proto.v1.EventSource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -47,6 +48,10 @@ final class RemoteSubscription<E> implements Subscription {
   private final Consumer<Event<E>> listener;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private volatile long position;
+
+  /// The node from which the position comes.
+  private volatile EventSource origin;
+
   private volatile boolean closed;
 
   /// The cluster that the position belongs to; none until the first page.
@@ -54,9 +59,11 @@ final class RemoteSubscription<E> implements Subscription {
 
   private boolean interrupted;
 
-  RemoteSubscription(Source<E> source, long after, Consumer<Event<E>> listener) {
+  RemoteSubscription(
+      Source<E> source, long after, EventSource origin, Consumer<Event<E>> listener) {
     this.source = source;
     this.position = after;
+    this.origin = origin;
     this.listener = listener;
   }
 
@@ -66,7 +73,8 @@ final class RemoteSubscription<E> implements Subscription {
       var unused =
           source
               .dispatcher()
-              .submit(source.commands().events(position, WAIT), source.deadline().plus(WAIT))
+              .submit(
+                  source.commands().events(position, origin, WAIT), source.deadline().plus(WAIT))
               .whenComplete(this::fetched);
     }
   }
@@ -131,6 +139,7 @@ final class RemoteSubscription<E> implements Subscription {
         }
         listener.accept(new Event<>(event.getNumber(), decode(event)));
         position = event.getNumber();
+        origin = page.getSource();
       }
     } catch (Throwable failure) {
       closed = true;

@@ -18,6 +18,7 @@ import dengine.client.connection.ServiceCommands;
 import dengine.json.Json;
 import dengine.net.Libraries;
 import dengine.proto.v1.EventPage;
+import dengine.proto.v1.EventSource;
 import dengine.proto.v1.ServiceResponse;
 import dengine.tls.ClientTls;
 import dengine.tls.TlsFiles;
@@ -222,17 +223,21 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
     EventPage end =
         GrpcClient.await(
             dispatcher, () -> dispatcher.submit(commands.endOfFeed(), deadline), false);
-    return subscribe(end.getPosition(), listener);
+    return subscribe(end.getPosition(), end.getSource(), listener);
   }
 
   /// {@inheritDoc} A client can have 1,000 subscriptions at a time.
   @Override
   public Subscription subscribe(long after, Consumer<Event<E>> listener) {
+    return subscribe(after, EventSource.getDefaultInstance(), listener);
+  }
+
+  private Subscription subscribe(long after, EventSource source, Consumer<Event<E>> listener) {
     Objects.requireNonNull(listener, "listener");
     if (after < 0) {
       throw new InvalidRequestException("after", after, "the number of an event, or 0");
     }
-    RemoteSubscription<E> subscription = new RemoteSubscription<>(feed(), after, listener);
+    RemoteSubscription<E> subscription = new RemoteSubscription<>(feed(), after, source, listener);
     if (!subscriptions.offer(subscription)) {
       throw new RateLimitedException(
           "this client has reached its limit of %d subscriptions; close one, or share it"

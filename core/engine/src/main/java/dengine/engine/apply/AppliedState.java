@@ -66,6 +66,11 @@ public final class AppliedState {
     version = version.max(reached);
   }
 
+  /// This process has applied entries of this size before the node started.
+  public void countReplay(long size) {
+    bytes.total += size;
+  }
+
   /// Bytes of entries applied by this process.
   long totalBytes() {
     return bytes.total();

@@ -1,6 +1,7 @@
 package dengine.engine.apply;
 
 import dengine.engine.NodeException;
+import dengine.engine.application.ApplicationCode;
 import dengine.engine.event.EventQueue;
 import dengine.engine.event.PendingCall;
 import dengine.engine.event.SerialExecutor;
@@ -72,6 +73,10 @@ public final class Applier {
     /// @param index of the last applied entry
     /// @param bytes of all entries applied by this process
     void applied(long index, long bytes);
+
+    /// The last batch has reached the machine's deadline, so it may have changed the state without
+    /// a command. Called before [#applied].
+    default void reachedDeadline() {}
 
     /// The state machine has restored a snapshot. Called after [#applied] for the same position.
     default void installed() {}
@@ -153,6 +158,9 @@ public final class Applier {
     this.versions = new SupportedVersions(stateMachine);
     stateMachine.setVersion(state.version().stateMachine());
     this.executor = new SerialExecutor<>(carrier, 64, this::run);
+    if (state.totalBytes() > 0) {
+      progress.applied(applied, state.totalBytes());
+    }
   }
 
   /// Index of the last applied entry.
@@ -510,6 +518,9 @@ public final class Applier {
       stateMachine.setVersion(state.version().stateMachine());
     }
     applied = batch.entries().getLast().index();
+    if (state.time() >= due.clusterTime()) {
+      progress.reachedDeadline();
+    }
     progress.applied(applied, state.totalBytes());
     if (state.time() >= checkpointTime) {
       checkpoint();
@@ -531,7 +542,10 @@ public final class Applier {
 
   private void checkpoint() {
     if (!paused && applied > 0) {
-      stateMachine.digest().ifPresent(sum -> observer.checkpoint(new Checkpoint(applied, sum)));
+      long outcomes = ApplicationCode.of(stateMachine).checkpoint(applied);
+      stateMachine
+          .digest()
+          .ifPresent(sum -> observer.checkpoint(new Checkpoint(applied, sum, outcomes)));
     }
   }
 

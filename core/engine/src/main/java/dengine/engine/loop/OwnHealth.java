@@ -40,6 +40,9 @@ final class OwnHealth {
   /// The peers that a majority has outvoted, with the index at which it did.
   private final Map<Integer, Long> outvoted = new HashMap<>();
 
+  /// The last index at which each peer had this node's digest.
+  private final Map<Integer, Long> matched = new HashMap<>();
+
   private Health health = Health.NOT_COMPARED;
   private long agreedIndex;
   private long agreedAt;
@@ -77,6 +80,11 @@ final class OwnHealth {
 
   long agreedIndex() {
     return agreedIndex;
+  }
+
+  /// The last index at which a member's state is known to have been right; or 0.
+  long agreedIndex(int member) {
+    return member == self ? agreedIndex : matched.getOrDefault(member, 0L);
   }
 
   long suspicion() {
@@ -120,6 +128,7 @@ final class OwnHealth {
   /// A peer has left or has a new disk, so what was known about its state no longer counts.
   void forget(int peer) {
     outvoted.remove(peer);
+    matched.remove(peer);
     if (dispute != null) {
       List<Integer> others = dispute.differing().stream().filter(it -> it != peer).toList();
       dispute =
@@ -138,6 +147,7 @@ final class OwnHealth {
       return;
     }
     origin.compared(result, membership);
+    result.matching().forEach(peer -> matched.merge(peer, result.index(), Math::max));
     // A peer that has been upgraded since it was outvoted has no chance to match.
     Stream.concat(result.matching().stream(), result.incomparable().stream())
         .forEach(peer -> outvoted.computeIfPresent(peer, laterThan(result.index())));

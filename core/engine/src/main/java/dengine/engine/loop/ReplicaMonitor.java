@@ -4,12 +4,14 @@ import dengine.engine.Configuration;
 import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.State;
+import dengine.engine.application.ApplicationCode;
 import dengine.engine.apply.Applier;
 import dengine.engine.replica.Checkpoint;
 import dengine.engine.replica.CommitRecord;
 import dengine.engine.replica.DigestComparison;
 import dengine.engine.replica.Health;
 import dengine.engine.replica.MajorityClock;
+import dengine.engine.replica.MemberSchemas;
 import dengine.engine.replica.OriginStore;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
@@ -18,10 +20,12 @@ import dengine.engine.replica.StateOrigin;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.snapshot.SnapshotTaker;
 import dengine.engine.spi.Clock;
+import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.MetaStore.Quarantine;
 import dengine.engine.spi.Placement;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
+import dengine.engine.spi.StorageException;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Event;
 import dengine.raft.Membership;
@@ -29,13 +33,16 @@ import dengine.raft.Message;
 import dengine.raft.Raft;
 import dengine.raft.Refusal;
 import dengine.raft.SnapshotPoint;
+import java.lang.System.Logger;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Exchanges [PeerReport]s with all members, passes them to [VersionNegotiation], [OwnHealth],
@@ -43,6 +50,7 @@ import org.jspecify.annotations.Nullable;
 /// the result. Owned by the event loop, unless a method says otherwise.
 public final class ReplicaMonitor {
 
+  private static final Logger LOG = System.getLogger(ReplicaMonitor.class.getName());
   private static final long REPORT_NANOS = 1_000_000_000;
 
   /// How a node treats upgrades, wrong data and leadership.
@@ -85,6 +93,8 @@ public final class ReplicaMonitor {
   private final SnapshotTurns turns;
   private final TimeRecorder time;
   private final MajorityClock clocks;
+  private final ApplicationCode application;
+  private final MemberSchemas schemas;
 
   private StateOrigin.Stored storedOrigin;
   private boolean comparesDigests;
@@ -116,11 +126,15 @@ public final class ReplicaMonitor {
     this.clock = clock;
     this.policy = policy;
     this.supported = new SupportedVersions(machine);
-    this.digests = new DigestComparison(self, supported::mayHaveOtherDigests);
+    this.digests =
+        new DigestComparison(self, supported::mayHaveOtherDigests, machine.newestVersion());
+    this.application = ApplicationCode.of(machine);
+    this.schemas = new MemberSchemas(application, storage.meta());
     this.clocks = new MajorityClock(self, clock);
     this.turns = new SnapshotTurns(self, reports);
     this.time = new TimeRecorder(raft, loop, reports, machine.usesClusterTime());
-    this.versions = new VersionNegotiation(self, raft, supported, reports, !policy.autoUpgrade);
+    this.versions =
+        new VersionNegotiation(self, raft, supported, reports, schemas, clock, !policy.autoUpgrade);
     this.own = new OwnHealth(self, reports);
     this.successors = new Successors(raft, reports, policy.electionTimeout);
     this.repair =
@@ -359,6 +373,9 @@ public final class ReplicaMonitor {
     if (report.health() != Health.QUARANTINED && !guard.excludes(from)) {
       digests.compare(from, report, raft.membership()).forEach(this::compared);
     }
+    if (schemas.reported(from, report, raft.membership())) {
+      storeSchemas();
+    }
     turns.reported(from, report.snapshotTurn(), now);
     time.reported(before, report);
     if (report.neededIndex() > 0) {
@@ -372,9 +389,29 @@ public final class ReplicaMonitor {
     }
     updateVersions();
     publish();
-    if (before.filter(last -> last.suspicion() == report.suspicion()).isEmpty()) {
+    long schema = report.application().schemaHash();
+    if (before
+        .filter(last -> last.suspicion() == report.suspicion())
+        .filter(last -> last.application().schemaHash() == schema)
+        .isEmpty()) {
       sendReport(from);
     }
+  }
+
+  /// An outdated record only matters after a restart, so a full disk need not stop the node.
+  private void storeSchemas() {
+    Consumer<MetaStore> store = schemas.store();
+    loop.components()
+        .writer()
+        .changeMeta(
+            meta -> {
+              try {
+                store.accept(meta);
+              } catch (StorageException failure) {
+                LOG.log(
+                    Logger.Level.WARNING, "node=" + self + " event=schemas-not-stored", failure);
+              }
+            });
   }
 
   /// Only a leader of a later term may shorten a log, so this holds however late the report is.
@@ -416,7 +453,8 @@ public final class ReplicaMonitor {
     time.endTurn();
     boolean turnChanged = updateSnapshotTurn(now);
     boolean changed =
-        own.health() != announced
+        versions.endsReplay()
+            || own.health() != announced
             || repair.neededIndex() != announcedNeed
             || declinesToLead() != announcedDrain;
     boolean reconfigured =
@@ -535,7 +573,8 @@ public final class ReplicaMonitor {
             new PeerReport.Candidacy(policy.placement, declinesToLead(), hearsQuorum()),
             guard.terms(),
             turns.announced(),
-            clock.wallMillis());
+            clock.wallMillis(),
+            schemas.reportTo(to, its, versions.isReplaying()));
     loop.components().transport().send(to, report.toMessage());
   }
 
@@ -562,7 +601,7 @@ public final class ReplicaMonitor {
             SupportedVersions.RELEASE,
             Optional.of(supported.newest()),
             !policy.autoUpgrade,
-            ReplicaFeed.stateOf(own.health()),
+            stateOf(own.health()),
             repair.repairs()));
     List<Integer> unhealthy =
         members.values().stream()
@@ -574,6 +613,7 @@ public final class ReplicaMonitor {
     for (int id : members.keySet()) {
       reports.last(id).ifPresent(report -> placements.put(id, report.candidacy().placement()));
     }
+    tellApplication(members.values());
     leads = raft.leadsAndHasCaughtUp();
     feed.publish(
         versions.version(),
@@ -583,6 +623,23 @@ public final class ReplicaMonitor {
         placements,
         leads ? Optional.of(tolerance(placements)) : Optional.empty(),
         own.reason());
+  }
+
+  /// Equal digests say nothing about a state that they leave out.
+  private State stateOf(Health health) {
+    State state = ReplicaFeed.stateOf(health);
+    return state == State.AGREES && !application.comparesState() ? State.NOT_COMPARED : state;
+  }
+
+  private void tellApplication(Collection<ReplicaStatus.Member> members) {
+    for (ReplicaStatus.Member member : members) {
+      boolean was = feed.current().member(member.id()).filter(ReplicaFeed::isWrong).isPresent();
+      if (ReplicaFeed.isWrong(member) && !was) {
+        application.diverged(member.id(), own.agreedIndex(member.id()));
+      } else if (was && !ReplicaFeed.isWrong(member)) {
+        application.recovered(member.id(), loop.components().applier().applied());
+      }
+    }
   }
 
   private boolean isQuarantined(int id) {
@@ -605,7 +662,7 @@ public final class ReplicaMonitor {
 
   private ReplicaStatus.Member statusOf(int peer) {
     Optional<PeerReport> current = reports.current(peer);
-    State state = current.map(it -> ReplicaFeed.stateOf(it.health())).orElse(State.NOT_COMPARED);
+    State state = current.map(it -> stateOf(it.health())).orElse(State.NOT_COMPARED);
     boolean wasUnsound =
         current.isEmpty() && reports.last(peer).filter(it -> !it.health().isSound()).isPresent();
     return new ReplicaStatus.Member(

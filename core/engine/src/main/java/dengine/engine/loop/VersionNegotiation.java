@@ -1,9 +1,11 @@
 package dengine.engine.loop;
 
 import dengine.engine.NodeException;
+import dengine.engine.replica.MemberSchemas;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
 import dengine.engine.replica.SupportedVersions;
+import dengine.engine.spi.Clock;
 import dengine.raft.ClusterVersion;
 import dengine.raft.Membership;
 import dengine.raft.Raft;
@@ -25,6 +27,9 @@ final class VersionNegotiation {
 
   private static final Logger LOG = System.getLogger(VersionNegotiation.class.getName());
 
+  /// Every member that is running reports within this time after a start.
+  private static final long FIRST_REPORT_NANOS = 3_000_000_000L;
+
   /// An operator's request to raise the version in spite of a hold.
   private record Upgrade(ClusterVersion target, CompletableFuture<ClusterVersion> done) {}
 
@@ -40,9 +45,29 @@ final class VersionNegotiation {
 
   private ClusterVersion supported = ClusterVersion.OLDEST;
   private ClusterVersion logged;
+  private final MemberSchemas schemas;
+  private final Clock clock;
+  private final long startedAt;
+
+  /// The end of the log at the start, until this node has applied it; then 0.
+  private long replayEnd;
+
+  private long replayedAt;
+  private boolean isHeld;
 
   VersionNegotiation(
-      int self, Raft raft, SupportedVersions versions, PeerReports reports, boolean holdsUpgrade) {
+      int self,
+      Raft raft,
+      SupportedVersions versions,
+      PeerReports reports,
+      MemberSchemas schemas,
+      Clock clock,
+      boolean holdsUpgrade) {
+    this.schemas = schemas;
+    this.clock = clock;
+    this.startedAt = clock.nanoTime();
+    this.replayedAt = startedAt;
+    this.replayEnd = raft.applied() < raft.last().index() ? raft.last().index() : 0;
     this.self = self;
     this.raft = raft;
     this.versions = versions;
@@ -60,19 +85,38 @@ final class VersionNegotiation {
     return supported;
   }
 
+  /// Whether this node has yet to show that its release can apply the log that it started with.
+  /// Until then the version must not rise, or the previous release could not start again.
+  boolean isReplaying() {
+    return replayEnd > 0;
+  }
+
+  /// Returns true once, when the replay has ended.
+  boolean endsReplay() {
+    boolean ends = isReplaying() && raft.applied() >= Math.min(replayEnd, raft.last().index());
+    if (ends) {
+      replayEnd = 0;
+      replayedAt = clock.nanoTime();
+    }
+    return ends;
+  }
+
   /// Takes changes of the reports and of the configuration into account.
   ///
   /// @param committed the version of the committed configuration
   void update(ClusterVersion committed) {
     supported = versions.newest();
     boolean held = holdsUpgrade;
+    boolean replaying = isReplaying();
     for (int peer : peers()) {
       Optional<PeerReport> report = reportOf(peer);
       supported = supported.min(report.map(PeerReport::newest).orElse(ClusterVersion.OLDEST));
       held |= report.filter(PeerReport::holdsUpgrade).isPresent();
+      replaying |= report.filter(it -> it.application().replaying()).isPresent();
     }
     upgrades.removeIf(upgrade -> finish(upgrade, committed));
-    raft.permitVersion(supported, held && upgrades.isEmpty());
+    isHeld = held && upgrades.isEmpty();
+    raft.permitVersion(supported, isHeld || replaying);
     if (!logged.isAtLeast(committed)) {
       logged = committed;
       LOG.log(
@@ -131,6 +175,22 @@ final class VersionNegotiation {
   /// A follower has to check too, because its leader may run a release that does not know the
   /// command. It relies on the committed version only: that leader's log may lack a later one.
   @Nullable Refusal rejectionOf(byte[] command, Membership committed) {
+    Refusal rejection = versionRejectionOf(command, committed);
+    MemberSchemas.Obstacle obstacle =
+        rejection == null ? schemas.obstacleTo(command, raft.membership()) : null;
+    if (obstacle == null) {
+      return rejection;
+    }
+    if (obstacle.isOutdated() && clock.nanoTime() - startedAt < FIRST_REPORT_NANOS) {
+      return new Refusal.NotLeader(0);
+    }
+    return new Refusal.Overloaded(
+        ("%s %s does not permit this command, because node %d runs a release of the application"
+                + " that cannot decode it (%s); start all members with a release that can")
+            .formatted(SupportedVersions.LIMIT, version(), obstacle.member(), obstacle.problem()));
+  }
+
+  private @Nullable Refusal versionRejectionOf(byte[] command, Membership committed) {
     if (versions.permits(committed.version(), command)) {
       return null;
     }
@@ -138,7 +198,11 @@ final class VersionNegotiation {
       boolean leads = raft.roleChange().role() == RoleChange.Kind.LEADER;
       return leads ? null : new Refusal.NotLeader(0);
     }
-    if (raft.firstApplied() == 0) {
+    boolean isAboutToRise =
+        !isHeld
+            && !version().isAtLeast(supported)
+            && (isReplaying() || clock.nanoTime() - replayedAt < FIRST_REPORT_NANOS);
+    if (raft.firstApplied() == 0 || isAboutToRise) {
       return new Refusal.NotLeader(0);
     }
     return new Refusal.Overloaded(
@@ -155,6 +219,8 @@ final class VersionNegotiation {
         obstacles.add("node " + peer + " is unreachable or runs release 0.2.0 or earlier");
       } else if (!report.get().newest().isAtLeast(versions.newest())) {
         obstacles.add("node " + peer + " supports at most " + report.get().newest());
+      } else if (report.get().application().replaying()) {
+        obstacles.add("node " + peer + " is still replaying its log");
       }
     }
     return obstacles.isEmpty()

@@ -1,6 +1,8 @@
 package dengine.engine.recovery;
 
 import dengine.engine.Configuration;
+import dengine.engine.Persistence;
+import dengine.engine.application.ApplicationCode;
 import dengine.engine.apply.AppliedState;
 import dengine.engine.file.DiscardableSnapshots;
 import dengine.engine.replica.SupportedVersions;
@@ -65,8 +67,32 @@ public record NodeRecovery(
         discarded.isPresent()
             ? StateMachineRecovery.withoutState(parts, discarded.get(), recovered.log())
             : StateMachineRecovery.recover(parts, newest, recovered.log(), repairable);
+    LogReplay replay = new LogReplay(parts, recovered.log(), state.applied(), versionOf(newest));
+    if (state.corruption().isEmpty()
+        && storage.meta().quarantine().isEmpty()
+        && holds(recovered.log(), newest.map(SnapshotPoint::position).orElse(Position.ORIGIN))) {
+      ApplicationCode.of(parts.stateMachine()).checkReplay(replay);
+    }
+    boolean replayed =
+        replay.applied() > state.applied() && !undoesReplay(parts, newest, recovered);
+    if (replayed) {
+      state = new StateMachineRecovery.Result(replay.applied(), Optional.empty());
+    }
     DiskLog disk = recoverLog(storage.log(), recovered, newest);
-    return assemble(parts, newest, disk, state);
+    NodeRecovery recovery = assemble(parts, newest, disk, state);
+    recovery.applied.countReplay(replayed ? replay.bytes() : 0);
+    return recovery;
+  }
+
+  /// With `MemFirst`, the other members may have lost entries that this node once applied.
+  private static boolean undoesReplay(
+      NodeParts parts, Optional<SnapshotPoint> newest, LogStore.Recovered recovered) {
+    if (parts.options().persistence() instanceof Persistence.DiskFirst
+        || !parts.stateMachine().discard()) {
+      return false;
+    }
+    var unused = StateMachineRecovery.recover(parts, newest, recovered.log(), false);
+    return true;
   }
 
   private static boolean hasOtherVoters(

@@ -1,4 +1,12 @@
 package dengine.engine.replica;
 
-/// The digest of a state after the entry with this index was applied.
-public record Checkpoint(long index, long digest) {}
+/// The digest of a node's state after the entry with this index.
+///
+/// @param outcomes see `ApplicationCode.checkpoint`; 0 from releases up to 0.4.0
+public record Checkpoint(long index, long digest, long outcomes) {
+
+  /// A checkpoint without a hash of the outcomes.
+  public Checkpoint(long index, long digest) {
+    this(index, digest, 0);
+  }
+}

@@ -1,5 +1,6 @@
 package dengine.engine.replica;
 
+import dengine.engine.file.MetaRecords;
 import dengine.engine.spi.StorageEngine;
 import dengine.raft.Position;
 import dengine.raft.Raft;

@@ -46,9 +46,10 @@ public final class DigestComparison {
   /// @param counts whether it counts towards a majority. That of a suspect does not, nor does that
   ///     of an [unconfirmed copy][StateOrigin]
   /// @param otherRelease whether only a match with this node's digest means anything
-  private record Vote(long digest, boolean counts, boolean otherRelease) {}
+  private record Vote(long digest, long outcomes, boolean counts, boolean otherRelease) {}
 
   private final int self;
+  private final int newest;
   private final Predicate<PeerReport> isOtherRelease;
 
   /// By index and then by node. Each has this node's own digest.
@@ -56,7 +57,9 @@ public final class DigestComparison {
 
   /// @param isOtherRelease whether the sender of a report may have another digest for the same
   ///     state
-  public DigestComparison(int self, Predicate<PeerReport> isOtherRelease) {
+  /// @param newest the newest version of this node's state machine
+  public DigestComparison(int self, Predicate<PeerReport> isOtherRelease, int newest) {
+    this.newest = newest;
     this.self = self;
     this.isOtherRelease = isOtherRelease;
   }
@@ -75,7 +78,7 @@ public final class DigestComparison {
   /// Adds a checkpoint of this node, which may have had another digest at that index before.
   public Result add(Checkpoint own, Membership membership) {
     TreeMap<Integer, Vote> known = digests.computeIfAbsent(own.index(), unused -> new TreeMap<>());
-    known.put(self, new Vote(own.digest(), true, false));
+    known.put(self, new Vote(own.digest(), own.outcomes(), true, false));
     if (digests.size() > MAX_CHECKPOINTS) {
       digests.pollFirstEntry();
     }
@@ -134,7 +137,7 @@ public final class DigestComparison {
 
   private Checkpoint own(long index) {
     Vote own = requireNonNull(requireNonNull(digests.get(index)).get(self));
-    return new Checkpoint(index, own.digest());
+    return new Checkpoint(index, own.digest(), own.outcomes());
   }
 
   /// Adds the checkpoints in a peer's report.
@@ -147,12 +150,23 @@ public final class DigestComparison {
       for (Checkpoint checkpoint : checkpoints) {
         TreeMap<Integer, Vote> known = digests.get(checkpoint.index());
         if (known != null) {
-          known.put(peer, new Vote(checkpoint.digest(), counts, isOtherRelease.test(report)));
+          boolean excused = isOtherRelease.test(report) && !isOverruled(checkpoint, report);
+          known.put(peer, new Vote(checkpoint.digest(), checkpoint.outcomes(), counts, excused));
           results.put(checkpoint.index(), judge(checkpoint.index(), known, membership));
         }
       }
     }
     return List.copyOf(results.values());
+  }
+
+  /// Until the cluster's version rises, a new release must give commands the same outcomes as the
+  /// old one. So a difference in those counts against this node, though never against the peer.
+  private boolean isOverruled(Checkpoint its, PeerReport report) {
+    long own = own(its.index()).outcomes();
+    return report.newest().stateMachine() < newest
+        && own != 0
+        && its.outcomes() != 0
+        && its.outcomes() != own;
   }
 
   private Result judge(long index, Map<Integer, Vote> known, Membership membership) {

@@ -1,5 +1,6 @@
 package dengine.engine.replica;
 
+import dengine.engine.file.MetaRecords;
 import dengine.engine.replica.StateOrigin.Stored;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageEngine;

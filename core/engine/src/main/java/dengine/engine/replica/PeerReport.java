@@ -39,6 +39,7 @@ import java.util.regex.Pattern;
 /// @param committed the terms of the sender's committed entries; none from release 0.3.0
 /// @param snapshotTurn always [SnapshotTurn#NONE] from release 0.3.0
 /// @param wallMillis the sender's wall clock; [#NO_CLOCK] from releases up to 0.4.0
+/// @param application [Application#UNKNOWN] from releases up to 0.4.0
 public record PeerReport(
     String release,
     ClusterVersion newest,
@@ -59,7 +60,8 @@ public record PeerReport(
     Candidacy candidacy,
     LogTerms committed,
     SnapshotTurn snapshotTurn,
-    long wallMillis) {
+    long wallMillis,
+    Application application) {
 
   /// Stands for the wall clock of a release that does not report it.
   public static final long NO_CLOCK = Long.MIN_VALUE;
@@ -94,6 +96,17 @@ public record PeerReport(
   /// @param hearsQuorum whether it receives reports from enough voters to be elected
   public record Candidacy(Placement placement, boolean drained, boolean hearsQuorum) {}
 
+  /// What the sender's release of the application can do.
+  ///
+  /// @param replaying whether it has yet to apply the log that it started with
+  /// @param schemaHash identifies the commands that it can decode; 0 if it cannot describe them
+  /// @param heardSchemaHash of the receiver's schema, as far as the sender has it
+  /// @param schema empty if the receiver has it already
+  public record Application(
+      boolean replaying, long schemaHash, long heardSchemaHash, String schema) {
+    public static final Application UNKNOWN = new Application(false, 0, 0, "");
+  }
+
   /// Whether a message carries a report.
   public static boolean isCarriedBy(Message message) {
     return message instanceof Message.Transfer.Piece chunk
@@ -104,12 +117,14 @@ public record PeerReport(
   public Message toMessage() {
     byte[] name = release.getBytes(StandardCharsets.US_ASCII);
     byte[] zone = candidacy.placement.zone().getBytes(StandardCharsets.US_ASCII);
+    byte[] schema = application.schema.getBytes(StandardCharsets.UTF_8);
     ByteBuffer out =
         ByteBuffer.allocate(
-            91
+            112
+                + schema.length
                 + zone.length
                 + name.length
-                + 16 * (latest.size() + replies.size())
+                + 24 * (latest.size() + replies.size())
                 + committed.encodedBytes());
     out.put((byte) name.length).put(name).putInt(newest.engine()).putInt(newest.stateMachine());
     int flags = (holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0);
@@ -129,6 +144,11 @@ public record PeerReport(
     out.put((byte) candidacy.placement.priority()).put((byte) zone.length).put(zone);
     committed.write(out);
     out.putLong(wallMillis);
+    out.put((byte) (application.replaying ? 1 : 0));
+    out.putLong(application.schemaHash).putLong(application.heardSchemaHash);
+    out.putInt(schema.length).put(schema);
+    latest.forEach(checkpoint -> out.putLong(checkpoint.outcomes()));
+    replies.forEach(checkpoint -> out.putLong(checkpoint.outcomes()));
     return new Message.Transfer.Piece(0, Position.ORIGIN, MAGIC, 0, out.array());
   }
 
@@ -149,31 +169,42 @@ public record PeerReport(
     ClusterVersion newest = new ClusterVersion(in.getInt(), in.getInt());
     int flags = in.get();
     int health = Byte.toUnsignedInt(in.get());
-    return new PeerReport(
-        RELEASE.matcher(release).matches() ? release : "unknown",
-        newest,
-        (flags & 1) != 0,
-        // A state that a later release has added must not count as sound.
-        health < HEALTH_CODES.size() ? HEALTH_CODES.get(health) : Health.SUSPECT,
-        (flags & 4) != 0,
-        (flags & 8) != 0,
-        in.getLong(),
-        in.getInt(),
-        in.getLong(),
-        in.getLong(),
-        in.getLong(),
-        new Acknowledged(in.getLong(), in.getLong(), in.getLong()),
-        (flags & 2) != 0,
-        checkpoints(in),
-        checkpoints(in),
-        in.getLong(),
-        new Candidacy(
-            Placement.received(Byte.toUnsignedInt(in.get()), text(in)),
-            (flags & 16) != 0,
-            (flags & 32) != 0),
-        in.hasRemaining() ? LogTerms.read(in) : LogTerms.NONE,
-        snapshotTurn(flags),
-        in.remaining() >= Long.BYTES ? in.getLong() : NO_CLOCK);
+    PeerReport report =
+        new PeerReport(
+            RELEASE.matcher(release).matches() ? release : "unknown",
+            newest,
+            (flags & 1) != 0,
+            // A state that a later release has added must not count as sound.
+            health < HEALTH_CODES.size() ? HEALTH_CODES.get(health) : Health.SUSPECT,
+            (flags & 4) != 0,
+            (flags & 8) != 0,
+            in.getLong(),
+            in.getInt(),
+            in.getLong(),
+            in.getLong(),
+            in.getLong(),
+            new Acknowledged(in.getLong(), in.getLong(), in.getLong()),
+            (flags & 2) != 0,
+            checkpoints(in),
+            checkpoints(in),
+            in.getLong(),
+            new Candidacy(
+                Placement.received(Byte.toUnsignedInt(in.get()), text(in)),
+                (flags & 16) != 0,
+                (flags & 32) != 0),
+            in.hasRemaining() ? LogTerms.read(in) : LogTerms.NONE,
+            snapshotTurn(flags),
+            in.remaining() >= Long.BYTES ? in.getLong() : NO_CLOCK,
+            in.hasRemaining() ? application(in) : Application.UNKNOWN);
+    if (in.hasRemaining()) {
+      report.latest.replaceAll(it -> new Checkpoint(it.index(), it.digest(), in.getLong()));
+      report.replies.replaceAll(it -> new Checkpoint(it.index(), it.digest(), in.getLong()));
+    }
+    return report;
+  }
+
+  private static Application application(ByteBuffer in) {
+    return new Application((in.get() & 1) != 0, in.getLong(), in.getLong(), MemberSchemas.text(in));
   }
 
   private static SnapshotTurn snapshotTurn(int flags) {

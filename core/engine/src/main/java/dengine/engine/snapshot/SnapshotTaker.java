@@ -88,6 +88,11 @@ public final class SnapshotTaker implements Applier.Progress {
   private volatile long wakeAtBytes = Long.MAX_VALUE;
   private volatile long appliedIndex;
   private volatile long appliedBytes;
+
+  /// An index after which the state has changed without a command.
+  private volatile long deadlineReachedAfter = -1;
+
+  private volatile Optional<Throwable> lastFailure = Optional.empty();
   private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private volatile Consumer<DigestMismatchException> onMismatch = unused -> {};
 
@@ -115,7 +120,7 @@ public final class SnapshotTaker implements Applier.Progress {
   /// Whether a snapshot is needed even if the newest one covers everything applied.
   private boolean renewing;
 
-  private long lastIndex;
+  private volatile long lastIndex;
   private volatile long lastBytes;
   private long lastAt;
 
@@ -221,6 +226,16 @@ public final class SnapshotTaker implements Applier.Progress {
     if (index >= wakeAtIndex || bytes >= wakeAtBytes) {
       worker.wake();
     }
+  }
+
+  @Override
+  public void reachedDeadline() {
+    deadlineReachedAfter = Math.max(appliedIndex, lastIndex);
+  }
+
+  /// Why the last attempt has failed; empty if it has not. Any thread.
+  public Optional<Throwable> lastFailure() {
+    return lastFailure;
   }
 
   @Override
@@ -471,7 +486,8 @@ public final class SnapshotTaker implements Applier.Progress {
     long entries = appliedIndex - lastIndex;
     long bytes = appliedBytes - lastBytes;
     // The entries that keep an idle machine's time are not worth rewriting its state every hour.
-    boolean idle = usesClusterTime && bytes == entries * NOOP_BYTES;
+    boolean idle =
+        usesClusterTime && bytes == entries * NOOP_BYTES && deadlineReachedAfter < lastIndex;
     return policy.isDue(entries, bytes, idle ? 0 : now - lastAt)
         || node.unreadable().containsNewest(appliedIndex);
   }
@@ -560,6 +576,7 @@ public final class SnapshotTaker implements Applier.Progress {
     Snapshot written = write(point.get(), view, taken);
     renewing = false;
     backoff.succeeded();
+    lastFailure = Optional.empty();
     node.unreadable().remove(point.get().position());
     long entries = Math.max(1, point.get().position().index() - lastIndex);
     adaptPolicy(written, Math.max(1, (taken.totalBytes() - lastBytes) / entries));
@@ -659,6 +676,7 @@ public final class SnapshotTaker implements Applier.Progress {
     }
     backoff.failed(node.clock().nanoTime());
     node.counters().failed.increment();
+    lastFailure = Optional.of(cause);
     if (cause instanceof DigestMismatchException mismatch) {
       onMismatch.accept(mismatch);
     }

@@ -130,6 +130,33 @@ public interface MetaStore {
   /// @throws StorageException if the disk operation fails; the node may call this method again
   default void setCommitRecord(byte[] bytes) throws StorageException {}
 
+  /// The bytes last passed to [#setOutcomeRecord], if any. After a power failure, they may be
+  /// outdated or corrupt. The engine ignores trailing bytes. Called at startup.
+  default Optional<byte[]> outcomeRecord() {
+    return Optional.empty();
+  }
+
+  /// Replaces an opaque record of at most 4 KiB that says what the applied commands of a replica
+  /// have done. Called by the apply thread after every batch, possibly at the same time as other
+  /// methods, so it must not sync. With the default, which stores nothing, a release that replays
+  /// the log after a crash may change the state unnoticed.
+  ///
+  /// @throws StorageException if the disk operation fails; the node may call this method again
+  default void setOutcomeRecord(byte[] bytes) throws StorageException {}
+
+  /// The bytes last passed to [#setMemberSchemas], if any. Called at startup.
+  default Optional<byte[]> memberSchemas() {
+    return Optional.empty();
+  }
+
+  /// Atomically and durably replaces an opaque record of at most 16 MiB that says which commands
+  /// the other members of a replica can decode. Called by the node's log thread. With the default,
+  /// which stores nothing, a restarted node may accept a command that an absent member cannot
+  /// decode.
+  ///
+  /// @throws StorageException if the disk operation fails; the node may call this method again
+  default void setMemberSchemas(byte[] bytes) throws StorageException {}
+
   /// The stored quarantine, if there is one. Called at startup.
   default Optional<Quarantine> quarantine() {
     return Optional.empty();

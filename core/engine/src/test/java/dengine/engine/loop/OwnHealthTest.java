@@ -29,7 +29,7 @@ final class OwnHealthTest {
 
   private final PeerReports reports = new PeerReports();
   private final DigestComparison digests =
-      new DigestComparison(1, report -> report.newest().equals(OTHER_APPLICATION));
+      new DigestComparison(1, report -> report.newest().equals(OTHER_APPLICATION), 1);
   private final OwnHealth own = new OwnHealth(1, reports);
 
   @Test
@@ -465,7 +465,8 @@ final class OwnHealthTest {
         new PeerReport.Candidacy(Placement.DEFAULT, false, true),
         LogTerms.NONE,
         SnapshotTurn.NONE,
-        PeerReport.NO_CLOCK);
+        PeerReport.NO_CLOCK,
+        PeerReport.Application.UNKNOWN);
   }
 
   static PeerReport report(Health health, long heard, Checkpoint... latest) {
@@ -494,6 +495,7 @@ final class OwnHealthTest {
         new PeerReport.Candidacy(new Placement(7, "east"), true, false),
         LogTerms.NONE.with(new Position(5, 1)),
         SnapshotTurn.WAITING,
-        PeerReport.NO_CLOCK);
+        PeerReport.NO_CLOCK,
+        PeerReport.Application.UNKNOWN);
   }
 }

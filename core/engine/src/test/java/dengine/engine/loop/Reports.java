@@ -36,6 +36,7 @@ final class Reports {
         new PeerReport.Candidacy(Placement.DEFAULT, false, true),
         LogTerms.NONE,
         turn,
-        PeerReport.NO_CLOCK);
+        PeerReport.NO_CLOCK,
+        PeerReport.Application.UNKNOWN);
   }
 }

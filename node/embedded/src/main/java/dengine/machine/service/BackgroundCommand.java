@@ -22,6 +22,10 @@ final class BackgroundCommand {
     this.wake = wake;
   }
 
+  boolean isPending() {
+    return pending;
+  }
+
   /// Submits the entry if it is time, and returns when to ask again.
   long request(ServiceEntry entry, long now) {
     if (pending) {

@@ -15,10 +15,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /// The time of day for the entries of a service with plain fields: this node's clock, unless it is
-/// ahead of the clocks of a majority. Thread-safe.
+/// ahead of the clocks of a majority, or far behind them. Thread-safe.
 final class BoundedClock {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private static final long MAX_LAG_MILLIS = 1000;
 
   private record Waiting(long deadline, CompletableFuture<Long> time) {}
 
@@ -34,9 +36,13 @@ final class BoundedClock {
   OptionalLong millis() {
     OptionalLong majority = node.services().timeOfDay();
     OptionalLong bound = majority.isPresent() ? majority : node.services().leadersTimeOfDay();
+    long own = node.clock().wallMillis();
     return bound.isEmpty()
         ? bound
-        : OptionalLong.of(Math.min(bound.getAsLong(), node.clock().wallMillis()));
+        : OptionalLong.of(
+            majority.isPresent() && own < majority.getAsLong() - MAX_LAG_MILLIS
+                ? majority.getAsLong()
+                : Math.min(bound.getAsLong(), own));
   }
 
   /// Completes in a later call of [#round].

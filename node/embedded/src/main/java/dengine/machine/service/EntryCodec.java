@@ -1,7 +1,9 @@
 package dengine.machine.service;
 
 import dengine.json.Json;
+import dengine.json.TypeGraph;
 import dengine.machine.Codec;
+import dengine.machine.definition.DescribedCodec;
 import dengine.machine.session.CallerTable;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
@@ -9,13 +11,32 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /// The format of a [ServiceEntry].
-public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry> {
+public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry>, DescribedCodec {
   private static final byte LOCAL_CALL = 1;
   private static final byte REMOTE_CALL = 2;
   private static final byte STAMP = 3;
   private static final byte ADD_CONSUMER = 4;
   private static final byte MOVE_CONSUMER = 5;
   private static final byte REMOVE_CONSUMER = 6;
+  private static final byte REWIND_CONSUMERS = 7;
+  private static final byte RESET_TIME = 8;
+
+  @Override
+  public TypeGraph types() {
+    return commands.describe();
+  }
+
+  @Override
+  public int jsonOffset(byte[] bytes, int from) {
+    return offsetOfJson(bytes, from);
+  }
+
+  /// See [DescribedCodec#jsonOffset].
+  public static int offsetOfJson(byte[] bytes, int from) {
+    int kind = from < bytes.length ? bytes[from] : 0;
+    int offset = from + 1 + (kind == LOCAL_CALL ? 1 : 5) * Long.BYTES;
+    return (kind == LOCAL_CALL || kind == REMOTE_CALL) && offset < bytes.length ? offset : -1;
+  }
 
   @Override
   public byte[] encode(ServiceEntry entry) throws IOException {
@@ -32,6 +53,8 @@ public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry> {
                   ticket.oldestPending(),
                   ticket.since());
       case ServiceEntry.Stamp(long wall) -> bytes(STAMP, new byte[0], wall);
+      case ServiceEntry.ResetTime(long wall) -> bytes(RESET_TIME, new byte[0], wall);
+      case ServiceEntry.RewindConsumers(long to) -> bytes(REWIND_CONSUMERS, new byte[0], to);
       case ServiceEntry.AddConsumer(String name, long position) ->
           bytes(ADD_CONSUMER, name.getBytes(StandardCharsets.UTF_8), position);
       case ServiceEntry.MoveConsumer(String name, long position) ->
@@ -66,6 +89,8 @@ public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry> {
           yield new ServiceEntry.Call(first, ticket, commands.decode(rest(in)));
         }
         case STAMP -> new ServiceEntry.Stamp(first);
+        case REWIND_CONSUMERS -> new ServiceEntry.RewindConsumers(first);
+        case RESET_TIME -> new ServiceEntry.ResetTime(first);
 
         default -> throw new IOException("it is not a command of a Service: its kind is " + kind);
       };

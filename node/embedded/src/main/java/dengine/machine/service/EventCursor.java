@@ -7,12 +7,20 @@ import dengine.engine.ReplicaStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// Delivers a service's events from a position in the feed, one at a time, on the node's callback
 /// threads. It buffers nothing, so a slow receiver costs no memory. Thread-safe.
 public final class EventCursor implements Subscription {
   private static final int PAGE_EVENTS = 256;
+
+  /// The node from which a position comes.
+  ///
+  /// @param node 0 if it is not known
+  /// @param index that the node had applied then
+  public record Source(int node, long index) {
+    public static final Source UNKNOWN = new Source(0, 0);
+  }
 
   /// Where the events come from.
   public interface Feed {
@@ -38,6 +46,11 @@ public final class EventCursor implements Subscription {
       return false;
     }
 
+    /// Whether it only passes events on to a subscriber elsewhere, which reports its own problems.
+    default boolean isRemote() {
+      return false;
+    }
+
     /// An attempt to deliver has ended, and the position is up to date.
     default void paused() {}
   }
@@ -46,18 +59,35 @@ public final class EventCursor implements Subscription {
   private final Feed feed;
   private final Receiver receiver;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private final AtomicLong position;
+  private final ServiceMonitor activity;
+  private final FeedDoubts doubts;
+
+  // Changed under this object's monitor.
+  private volatile long position;
+  private volatile int jumps;
+
+  /// Null for a consumer, whose position the leader corrects. Owned by the thread that delivers.
+  private @Nullable Source source;
 
   /// The calls of [#wake] that the running task has yet to take into account.
   private final AtomicInteger wakes = new AtomicInteger();
 
   private volatile boolean closed;
 
-  EventCursor(Node node, Feed feed, long after, Receiver receiver) {
+  EventCursor(
+      Node node,
+      Feed feed,
+      ServiceMonitor activity,
+      long after,
+      @Nullable Source source,
+      Receiver receiver) {
+    this.activity = activity;
+    this.doubts = activity.doubts;
+    this.source = source;
     this.node = node;
     this.feed = feed;
     this.receiver = receiver;
-    this.position = new AtomicLong(after);
+    this.position = after;
   }
 
   /// The error for a position whose next event has been dropped.
@@ -82,11 +112,18 @@ public final class EventCursor implements Subscription {
   private void deliver() {
     int seen = wakes.get();
     boolean more = false;
-    if (mayDeliver() && !isRepairing()) {
+    if (mayDeliver()) {
       try {
-        more = deliverPage();
+        if (source != null) {
+          doubts.requireAgreed(source, position);
+        }
+        more = !isRepairing() && deliverPage();
       } catch (Throwable failure) {
-        if (!receiver.retries(failure)) {
+        if (!closed && !receiver.retries(failure)) {
+          if (!receiver.isRemote()) {
+            long number = position + 1;
+            activity.log.report("subscription-ended", () -> "number=" + number, failure);
+          }
           end(failure);
         }
       }
@@ -99,19 +136,37 @@ public final class EventCursor implements Subscription {
 
   /// Returns whether there may be more.
   private boolean deliverPage() throws Exception {
-    long number = position.get();
+    int jumpsBefore = jumps;
+    int doubtsBefore = doubts.count();
+    long number = position;
+    long index = node.appliedIndex();
     List<byte[]> page = feed.after(number, PAGE_EVENTS);
     for (byte[] json : page) {
-      if (position.get() != number) {
+      if (jumps != jumpsBefore || doubts.count() != doubtsBefore) {
         return true;
       }
       if (!mayDeliver()) {
         return false;
       }
-      receiver.accept(++number, json);
-      skipTo(number);
+      accept(++number, json);
+      source = source == null ? null : new Source(node.id(), index);
+      advance(jumpsBefore, number);
     }
     return !page.isEmpty();
+  }
+
+  private void accept(long number, byte[] json) throws Exception {
+    boolean isListener = source != null && !receiver.isRemote();
+    try (var unused =
+        isListener ? activity.calls.begin(RunningCalls.Kind.LISTENER, "", number) : null) {
+      receiver.accept(number, json);
+    }
+  }
+
+  private synchronized void advance(int jumpsBefore, long number) {
+    if (jumps == jumpsBefore) {
+      position = number;
+    }
   }
 
   private boolean mayDeliver() {
@@ -127,8 +182,17 @@ public final class EventCursor implements Subscription {
   }
 
   /// Moves forward to a position, unless the cursor is already past it.
-  void skipTo(long number) {
-    position.accumulateAndGet(number, Math::max);
+  synchronized void skipTo(long number) {
+    if (number > position) {
+      moveTo(number);
+    }
+  }
+
+  /// Moves to a position. An event that is being processed does not move the cursor afterwards.
+  @SuppressWarnings("NonAtomicVolatileUpdate") // under the monitor
+  synchronized void moveTo(long number) {
+    position = number;
+    jumps++;
   }
 
   void end(Throwable failure) {
@@ -142,7 +206,7 @@ public final class EventCursor implements Subscription {
 
   @Override
   public long position() {
-    return position.get();
+    return position;
   }
 
   @Override

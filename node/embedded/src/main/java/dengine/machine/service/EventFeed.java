@@ -117,6 +117,11 @@ final class EventFeed {
     change(all -> all.computeIfPresent(name, (unused, old) -> Math.clamp(position, old, last)));
   }
 
+  void rewindConsumers(long position) {
+    long to = Math.max(position, first() - 1);
+    change(all -> all.replaceAll((name, old) -> Math.min(old, to)));
+  }
+
   void removeConsumer(String name) {
     change(all -> all.remove(name));
   }

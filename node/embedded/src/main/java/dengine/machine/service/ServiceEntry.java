@@ -1,5 +1,6 @@
 package dengine.machine.service;
 
+import dengine.engine.Node;
 import dengine.machine.session.CallerTable;
 import org.jspecify.annotations.Nullable;
 
@@ -25,4 +26,15 @@ public sealed interface ServiceEntry {
 
   /// Removes a consumer: `6 name`.
   record RemoveConsumer(String name) implements ServiceEntry {}
+
+  /// Moves every consumer back to a number at most, as far as the feed reaches: `7 position:8`.
+  record RewindConsumers(long position) implements ServiceEntry {}
+
+  /// Sets the time of day, even to an earlier one: `8 wallMillis:8`.
+  record ResetTime(long wallMillis) implements ServiceEntry {}
+
+  /// Whether every member knows [RewindConsumers] and [ResetTime], which release 0.4.0 does not.
+  static boolean areAllKnownTo(Node node) {
+    return node.committedMembership().membership().version().hasIdentity();
+  }
 }

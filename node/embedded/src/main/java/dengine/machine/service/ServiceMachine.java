@@ -6,13 +6,16 @@ import dengine.machine.Codec;
 import dengine.machine.Context;
 import dengine.machine.SimpleStateMachine;
 import dengine.machine.session.CallerTable;
+import dengine.machine.typed.Callbacks;
+import dengine.machine.typed.MemorySnapshot;
 import dengine.machine.typed.TimedMachine;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -64,6 +67,16 @@ public final class ServiceMachine<S, E>
   private volatile OptionalLong stateDigest = OptionalLong.empty();
 
   private volatile long nextDeadline = Long.MAX_VALUE;
+  private volatile boolean comparesState;
+
+  /// Unlike [#history], these are not replicated: a hash of the current call, which includes its
+  /// result, and the sum of such hashes that has yet to be taken.
+  private long outcome;
+
+  private long outcomes;
+
+  /// Whether the current batch has moved the consumers back.
+  private boolean rewound;
 
   public ServiceMachine(ServiceTypes<S, E> types, ServiceMonitor activity, Capacities capacities) {
     this.types = types;
@@ -71,7 +84,7 @@ public final class ServiceMachine<S, E>
     this.timersPerEntry = capacities.timersPerEntry();
     this.feed = new EventFeed(capacities.feedBytes());
     this.callers = new CallerTable(capacities.callers());
-    this.state = Objects.requireNonNull(types.parts.factory.get(), "the factory returned null");
+    this.state = types.state.create();
   }
 
   /// The application's state.
@@ -89,6 +102,19 @@ public final class ServiceMachine<S, E>
   /// @throws dengine.api.CompactedException if the next one is no longer in the feed
   public List<byte[]> eventsAfter(long position, int count) {
     return feed.after(position, count);
+  }
+
+  /// A page of the pending timers.
+  public Page<PendingTimer> timers(Page.Request request) {
+    Page.Builder<PendingTimer> page = new Page.Builder<>(request);
+    for (Timer timer : timers.from(new String(request.from(), StandardCharsets.UTF_8))) {
+      byte[] id = timer.id().getBytes(StandardCharsets.UTF_8);
+      if (!page.add(
+          id, PendingTimer.of(timer, 0, clusterTime, timeOfDay.millis()), timer.json().length)) {
+        break;
+      }
+    }
+    return page.build();
   }
 
   @Override
@@ -136,7 +162,8 @@ public final class ServiceMachine<S, E>
   }
 
   private static String cannotDecode(IOException failure) {
-    return "a pending timer cannot be decoded (%s); run a release of the application that knows it"
+    return ("a pending timer cannot be decoded (%s); run a release of the application that knows it,"
+            + " and whose constructors accept it")
         .formatted(failure.getMessage());
   }
 
@@ -152,6 +179,11 @@ public final class ServiceMachine<S, E>
       case ServiceEntry.AddConsumer(String name, long at) -> feed.addConsumer(name, at);
       case ServiceEntry.MoveConsumer(String name, long at) -> feed.moveConsumer(name, at);
       case ServiceEntry.RemoveConsumer(String name) -> feed.removeConsumer(name);
+      case ServiceEntry.RewindConsumers(long to) -> {
+        feed.rewindConsumers(to);
+        rewound = true;
+      }
+      case ServiceEntry.ResetTime(long wallMillis) -> timeOfDay.reset(wallMillis, clusterTime);
     }
     return new Outcome.Value(null);
   }
@@ -188,19 +220,29 @@ public final class ServiceMachine<S, E>
 
   /// Runs the application's code for a command or a timer.
   private Outcome run(Object request, Function<Context<E>, @Nullable Object> function) {
+    outcome = 0;
+    Outcome ended = call(request, function);
+    long result =
+        ended instanceof Outcome.Value value ? types.hashResult(request, value.value()) : 0;
+    outcomes += mix(outcome, result);
+    return ended;
+  }
+
+  private Outcome call(Object request, Function<Context<E>, @Nullable Object> function) {
     var context = new CallContext<>(types, index, clusterTime, timeOfDay.millis(), version);
     stateDigest = OptionalLong.empty();
     record(index);
+    String name = request.getClass().getSimpleName();
     Object result;
-    try {
+    try (var unused = activity.calls.begin(RunningCalls.Kind.HANDLER, name, index)) {
       result = function.apply(context);
     } catch (CommandRejectedException rejection) {
       record(THREW);
       return ServiceTypes.rejected(rejection);
     } catch (Throwable bug) {
-      requireSurvivable(bug);
+      Callbacks.requireSurvivable(bug, activity.log, () -> describe(request));
       record(THREW);
-      activity.failures.increment();
+      activity.failed(name);
       return failed("command-failed", request, bug);
     } finally {
       context.end();
@@ -216,17 +258,9 @@ public final class ServiceMachine<S, E>
     return new Outcome.Value(result);
   }
 
-  /// An error of the JVM says nothing about the command, and may not recur on other nodes, so it
-  /// stops the node. A stack overflow is usually caused by the command.
-  private static void requireSurvivable(Throwable thrown) {
-    if (thrown instanceof LinkageError
-        || (thrown instanceof VirtualMachineError && !(thrown instanceof StackOverflowError))) {
-      throw (Error) thrown;
-    }
-  }
-
   private void record(long value) {
     history = mix(history, value);
+    outcome = mix(outcome, value);
   }
 
   private static long mix(long hash, long value) {
@@ -238,19 +272,20 @@ public final class ServiceMachine<S, E>
   /// @param remote whether to encode the result
   public Outcome query(Object query, boolean remote) {
     var function = Objects.requireNonNull(types.parts.queries.get(query.getClass()));
-    try {
+    String name = query.getClass().getSimpleName();
+    try (var unused = activity.calls.begin(RunningCalls.Kind.HANDLER, name, index)) {
       Outcome outcome = new Outcome.Value(function.apply(state, query));
       return remote ? types.forRemoteCaller(query, true, outcome) : outcome;
     } catch (CommandRejectedException rejection) {
       return ServiceTypes.rejected(rejection);
     } catch (Throwable bug) {
-      requireSurvivable(bug);
+      Callbacks.requireSurvivable(bug);
       return failed("query-failed", query, bug);
     }
   }
 
   private Outcome failed(String event, Object request, Throwable bug) {
-    activity.log.report(event, () -> describe(request), bug);
+    activity.log.report(event, request.getClass().getName(), () -> describe(request), bug);
     return ServiceTypes.failed(request.getClass().getSimpleName(), bug);
   }
 
@@ -274,7 +309,13 @@ public final class ServiceMachine<S, E>
             timers.bytes(),
             0,
             waits || wallTimerIsDue ? Long.MAX_VALUE : timers.nextWallTime(),
-            callers.size()));
+            callers.size(),
+            timeOfDay.millis()));
+    if (rewound) {
+      rewound = false;
+      activity.doubts.rewound();
+      activity.wake();
+    }
   }
 
   @Override
@@ -295,14 +336,19 @@ public final class ServiceMachine<S, E>
         : OptionalLong.of(mix(hash, stateDigest.getAsLong()));
   }
 
-  /// Empty if the state cannot be saved, which need not be so on the other nodes.
+  /// Empty if the state cannot be saved or its digest throws, which need not be so on the other
+  /// nodes. A state that is not compared counts as 0.
   private OptionalLong hashState() {
+    comparesState = true;
     if (types.parts.digest != null) {
-      return OptionalLong.of(types.parts.digest.applyAsLong(state));
+      try (var unused = activity.calls.begin(RunningCalls.Kind.HANDLER, "digest", index)) {
+        return types.state.ownDigest(state);
+      }
     }
     try {
-      return OptionalLong.of(
-          types.state == null ? 0 : types.state.digest(state, MAX_HASHED_VALUES).orElse(0));
+      OptionalLong digest = types.state.defaultDigest(state, MAX_HASHED_VALUES);
+      comparesState = digest.isPresent();
+      return OptionalLong.of(digest.orElse(0));
     } catch (IOException unsupported) {
       activity.log.report(
           "state-cannot-be-saved",
@@ -315,7 +361,7 @@ public final class ServiceMachine<S, E>
   @Override
   public void save(OutputStream out) throws IOException {
     writeOwn(out);
-    writeState(state, out);
+    types.state.write(state, out);
   }
 
   /// Writes `format:1 clusterTime:8 history:8 historyVersion:4`, the time of day, the timers, the
@@ -334,15 +380,7 @@ public final class ServiceMachine<S, E>
 
   /// Writes only the application's part of a snapshot.
   public void writeState(OutputStream out) throws IOException {
-    writeState(state, out);
-  }
-
-  private void writeState(S saved, OutputStream out) throws IOException {
-    if (types.state != null) {
-      types.state.write(saved, out);
-    } else {
-      out.write(Objects.requireNonNull(types.parts.stateCodec).encoder().apply(saved));
-    }
+    types.state.write(state, out);
   }
 
   @Override
@@ -358,46 +396,81 @@ public final class ServiceMachine<S, E>
     historyVersion = in.readInt();
     timeOfDay.read(in);
     timers.read(in);
-    for (Timer timer : timers.all()) {
-      // A release that has lost a kind of timer fails now, and not on all nodes when one is due.
+    requireDecodable(timers.all());
+    feed.read(in);
+    callers.read(in);
+    state = types.state.read(in);
+    stateDigest = OptionalLong.empty();
+  }
+
+  /// A release that has lost a kind of timer fails now, and not on all nodes when one is due.
+  private void requireDecodable(Collection<Timer> pending) throws IOException {
+    for (Timer timer : pending) {
       try {
         var unused = types.timers.decode(timer.json());
       } catch (IOException unknown) {
         throw new IOException(cannotDecode(unknown), unknown);
       }
     }
-    feed.read(in);
-    callers.read(in);
-    state = readState(in);
-    stateDigest = OptionalLong.empty();
-  }
-
-  private S readState(InputStream in) throws IOException {
-    return types.state != null
-        ? types.state.read(in)
-        : Objects.requireNonNull(types.parts.stateCodec).decoder().apply(in.readAllBytes());
   }
 
   @Override
-  public boolean hasView() {
+  public boolean savesInBackground() {
     return types.parts.view != null;
   }
 
   @Override
   public StateMachine.View view() throws IOException {
-    ByteArrayOutputStream own = new ByteArrayOutputStream();
+    MemorySnapshot own = new MemorySnapshot();
     writeOwn(own);
-    S copy = Objects.requireNonNull(types.parts.view).apply(state);
+    List<Timer> pending = List.copyOf(timers.all());
+    StateSnapshots.Captured captured = types.state.capture(state);
     return new StateMachine.View() {
       @Override
       public void writeTo(OutputStream out) throws IOException {
+        requireDecodable(pending);
         own.writeTo(out);
-        writeState(copy, out);
+        captured.writeTo(out);
       }
 
       @Override
       public void close() {}
     };
+  }
+
+  @Override
+  public long takeOutcomes() {
+    long taken = outcomes;
+    outcomes = 0;
+    return taken;
+  }
+
+  @Override
+  public boolean comparesState() {
+    return comparesState;
+  }
+
+  @Override
+  public Class<?> code() {
+    return state.getClass();
+  }
+
+  @Override
+  public long checkpoint(long at) {
+    activity.doubts.checkpoint(at, feed.last());
+    return history | 1;
+  }
+
+  @Override
+  public void diverged(int member, long agreedIndex) {
+    activity.doubts.diverged(member, agreedIndex);
+    activity.wake();
+  }
+
+  @Override
+  public void recovered(int member, long appliedIndex) {
+    activity.doubts.recovered(member, appliedIndex);
+    activity.wake();
   }
 
   @Override

@@ -4,9 +4,14 @@ import dengine.api.RateLimitedException;
 import dengine.machine.typed.FailureLog;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /// What one node's service is doing. It outlives the [ServiceMachine], which each snapshot
@@ -14,9 +19,12 @@ import java.util.concurrent.atomic.LongAdder;
 public final class ServiceMonitor {
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
+  final String name;
   final FailureLog log;
+  final RunningCalls calls;
+  final FeedDoubts doubts = new FeedDoubts();
   public final LongAdder timersFired = new LongAdder();
-  public final LongAdder failures = new LongAdder();
+  private final LongAdder failures = new LongAdder();
   final LongAdder consumerFailures = new LongAdder();
 
   /// Set while a consumer runs. Its own commands must pass a full feed, or it could never drain it.
@@ -30,14 +38,54 @@ public final class ServiceMonitor {
   /// Whether timers for a time of day depend on entries that carry it.
   final boolean logsTimeOfDay;
 
+  private final Map<Class<?>, CommandStats> commands = new LinkedHashMap<>();
+
+  /// When each kind of handler has last failed, by `System.nanoTime`.
+  private final Map<String, Long> failedAt = new ConcurrentSkipListMap<>();
+
+  private volatile OptionalLong outOfQuotaAt = OptionalLong.empty();
+
   private final long maxTimerBytes;
   private volatile ServiceSummary summary = ServiceSummary.EMPTY;
   private volatile Runnable listener = () -> {};
 
   public ServiceMonitor(ServiceTypes<?, ?> types) {
     this.log = types.log;
+    this.name = types.name();
+    this.calls = new RunningCalls(log);
+    types.parts.commands.keySet().forEach(type -> commands.put(type, new CommandStats()));
     this.logsTimeOfDay = types.parts.tables == null;
     this.maxTimerBytes = types.parts.maxTimerBytes;
+  }
+
+  /// The counters of each type of command.
+  public Map<Class<?>, CommandStats> commands() {
+    return Collections.unmodifiableMap(commands);
+  }
+
+  /// The counters for a command that the service has.
+  public CommandStats statsOf(Object command) {
+    return Objects.requireNonNull(commands.get(command.getClass()));
+  }
+
+  /// The handler of a command or a timer has run into a bug.
+  public void failed(String request) {
+    failures.increment();
+    failedAt.put(request, System.nanoTime());
+  }
+
+  List<String> failedWithin(Duration time) {
+    failedAt.values().removeIf(at -> System.nanoTime() - at > time.toNanos());
+    return List.copyOf(failedAt.keySet());
+  }
+
+  /// A call that adds data has been rejected for the quota, or has been accepted.
+  public void outOfQuota(boolean rejected) {
+    outOfQuotaAt = rejected ? OptionalLong.of(System.nanoTime()) : OptionalLong.empty();
+  }
+
+  boolean wasOutOfQuota(Duration within) {
+    return outOfQuotaAt.stream().anyMatch(at -> System.nanoTime() - at < within.toNanos());
   }
 
   /// The state after the last batch.
@@ -48,6 +96,10 @@ public final class ServiceMonitor {
   /// Sets what runs when there is work for the [ServiceWorker]. It must not block.
   void onChange(Runnable task) {
     listener = task;
+  }
+
+  void wake() {
+    listener.run();
   }
 
   /// Replaces the summary. For the thread that applies.

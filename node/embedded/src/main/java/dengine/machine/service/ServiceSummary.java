@@ -10,6 +10,7 @@ import java.util.Map;
 /// @param failedTimers how many of the timers have failed, and wait for a retry
 /// @param nextWallTime when the leader has to put the time of day into the log for a timer
 /// @param callers the number of remote callers that are remembered
+/// @param timeOfDay the latest value of `Context.now`
 public record ServiceSummary(
     long firstEvent,
     long lastEvent,
@@ -20,10 +21,11 @@ public record ServiceSummary(
     long timerBytes,
     long failedTimers,
     long nextWallTime,
-    int callers) {
+    int callers,
+    long timeOfDay) {
 
   static final ServiceSummary EMPTY =
-      new ServiceSummary(1, 0, 0, false, Map.of(), 0, 0, 0, Long.MAX_VALUE, 0);
+      new ServiceSummary(1, 0, 0, false, Map.of(), 0, 0, 0, Long.MAX_VALUE, 0, 0);
 
   /// The number of events that the slowest consumer has yet to process.
   public long consumerLag() {

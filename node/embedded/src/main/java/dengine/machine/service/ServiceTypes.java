@@ -5,12 +5,12 @@ import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
 import dengine.json.Json;
-import dengine.json.JsonState;
 import dengine.machine.Codec;
 import dengine.machine.Context;
 import dengine.machine.Service;
 import dengine.machine.definition.ServiceParts;
 import dengine.machine.session.MachineName;
+import dengine.machine.typed.Callbacks;
 import dengine.machine.typed.FailureLog;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -41,8 +41,7 @@ public final class ServiceTypes<S, E> {
   private final Map<Class<?>, Json<@Nullable Object>> commandResults = new HashMap<>();
   private final Map<Class<?>, Json<@Nullable Object>> queryResults = new HashMap<>();
 
-  /// Null if the service has tables, or its own codec for the state.
-  final @Nullable JsonState<S> state;
+  final StateSnapshots<S> state;
 
   /// @throws IllegalArgumentException if a type is not supported
   public ServiceTypes(Service<S, E> service) {
@@ -65,8 +64,7 @@ public final class ServiceTypes<S, E> {
     this.timers = Json.variantsOf(parts.timers.keySet());
     this.queries = Json.variantsOf(parts.queries.keySet());
     this.events = parts.events == Void.class ? null : Json.variants(parts.events);
-    this.state =
-        parts.stateCodec == null && parts.tables == null ? new JsonState<>(parts.factory) : null;
+    this.state = new StateSnapshots<>(parts, log);
     for (Class<?> type : parts.commands.keySet()) {
       commandResults.put(type, Json.value(Json.typeArgument(type, Command.class)));
     }
@@ -201,6 +199,16 @@ public final class ServiceTypes<S, E> {
     return encode(resultFormat(command), result, "result");
   }
 
+  /// A hash of the result of a command; 0 if it cannot be encoded.
+  long hashResult(Object command, @Nullable Object result) {
+    try {
+      return result == null ? 0 : resultFormat(command).digest(result);
+    } catch (Throwable unsupported) {
+      Callbacks.requireSurvivable(unsupported);
+      return 0;
+    }
+  }
+
   /// Decodes the result of a command.
   public @Nullable Object decodeResult(Object command, byte[] json) throws IOException {
     return resultFormat(command).decodeResponse(json);
@@ -246,7 +254,8 @@ public final class ServiceTypes<S, E> {
     byte[] json;
     try {
       json = format.encode(value);
-    } catch (IOException failure) {
+    } catch (IOException | Error failure) {
+      Callbacks.requireSurvivable(failure);
       throw new IllegalArgumentException(
           "the " + kind + " cannot be encoded: " + failure.getMessage(), failure);
     }

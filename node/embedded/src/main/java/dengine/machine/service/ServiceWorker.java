@@ -4,6 +4,7 @@ import dengine.api.ClosedException;
 import dengine.api.InvalidRequestException;
 import dengine.engine.Node;
 import dengine.engine.spi.Execution;
+import dengine.raft.RoleChange;
 import java.time.Duration;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -42,7 +43,9 @@ public final class ServiceWorker {
   private final Function<ServiceEntry, CompletableFuture<?>> submit;
   private final Execution.Worker worker;
   private final BackgroundCommand stamps;
+  private final BackgroundCommand rewinds;
   private final BoundedClock clock;
+  private final ServiceHealth health;
   private final Queue<EventCursor> subscribers = new ConcurrentLinkedQueue<>();
   private final Map<String, Running> consumers = new ConcurrentSkipListMap<>();
   private final AtomicInteger subscriptions = new AtomicInteger();
@@ -50,6 +53,9 @@ public final class ServiceWorker {
 
   /// The last term in which this node has corrected the time of day. Owned by the worker.
   private long stampedTerm;
+
+  /// The number of doubts that the subscribers have been woken for. Owned by the worker.
+  private int knownDoubts;
 
   /// @param submit never throws or blocks
   public ServiceWorker(
@@ -63,8 +69,12 @@ public final class ServiceWorker {
     this.activity = activity;
     this.submit = submit;
     this.clock = new BoundedClock(node);
+    this.health =
+        new ServiceHealth(
+            node, activity, name -> consumers.get(name) instanceof Running it ? it.consumer : null);
     this.worker = execution.worker("dengine-" + node.id() + "-service", node.clock(), this::round);
     this.stamps = new BackgroundCommand(submit, STAMP_PAUSE, worker::wake);
+    this.rewinds = new BackgroundCommand(submit, RECORD_PAUSE, worker::wake);
   }
 
   /// Starts the thread, which ends with the node.
@@ -85,10 +95,16 @@ public final class ServiceWorker {
   ///
   /// @throws InvalidRequestException if the position is negative
   public EventCursor subscribe(long after, EventCursor.Receiver receiver) {
+    return subscribe(after, new EventCursor.Source(node.id(), node.appliedIndex()), receiver);
+  }
+
+  /// Like [#subscribe(long, EventCursor.Receiver)], for a position from any node.
+  public EventCursor subscribe(
+      long after, EventCursor.Source source, EventCursor.Receiver receiver) {
     if (after < 0) {
       throw new InvalidRequestException("after", after, "the number of an event, or 0");
     }
-    EventCursor cursor = new EventCursor(node, feed, after, receiver);
+    EventCursor cursor = new EventCursor(node, feed, activity, after, source, receiver);
     subscribers.add(cursor);
     if (closed) {
       cursor.end(new ClosedException("the replica"));
@@ -133,11 +149,20 @@ public final class ServiceWorker {
     }
     var recorder = new BackgroundCommand(submit, RECORD_PAUSE, worker::wake);
     var consumer = new FeedConsumer(name, node, activity, action, recorder, worker::wake);
-    Running running = new Running(consumer, new EventCursor(node, feed, 0, consumer));
+    Running running = run(consumer);
     if (consumers.putIfAbsent(name, running) != null) {
       throw new IllegalArgumentException("this node already has the consumer \"" + name + '"');
     }
     worker.wake();
+  }
+
+  private Running run(FeedConsumer consumer) {
+    return new Running(consumer, new EventCursor(node, feed, activity, 0, null, consumer));
+  }
+
+  /// What is wrong with the service.
+  public ServiceHealth health() {
+    return health;
   }
 
   /// Stops a consumer on this node, if it runs here.
@@ -154,23 +179,59 @@ public final class ServiceWorker {
     }
     ServiceSummary summary = activity.summary();
     subscribers.removeIf(EventCursor::isClosed);
+    int doubts = activity.doubts.count();
     for (EventCursor cursor : subscribers) {
-      if (cursor.position() < summary.lastEvent()) {
+      if (cursor.position() < summary.lastEvent() || doubts != knownDoubts) {
         cursor.wake();
       }
     }
+    knownDoubts = doubts;
     long now = node.clock().nanoTime();
     long next = clock.round(now);
     if (node.condition().isEnding()) {
       return next;
     }
+    health.log();
     if (node.isLeading() && activity.logsTimeOfDay) {
       next = Math.min(next, keepTimeOfDay(summary, now));
     }
-    for (Running running : consumers.values()) {
-      next = Math.min(next, running.consumer.round(running.cursor, now));
+    return Math.min(next, runConsumers(summary, now));
+  }
+
+  private long runConsumers(ServiceSummary summary, long now) {
+    RoleChange role = node.role();
+    activity.doubts.leads(role.leader(), node.appliedIndex(), summary);
+    boolean leads = node.isLeading();
+    OptionalLong rewind =
+        leads && ServiceEntry.areAllKnownTo(node)
+            ? activity.doubts.rewindBy(node.id())
+            : OptionalLong.empty();
+    long term = leads && rewind.isEmpty() ? role.term() : 0;
+    long next = Long.MAX_VALUE;
+    if (term != 0) {
+      replaceOvertaken();
     }
-    return next;
+    boolean isRecording = false;
+    for (Running running : consumers.values()) {
+      next = Math.min(next, running.consumer.round(running.cursor, term, now));
+      isRecording |= running.consumer.isRecording();
+    }
+    return rewind.isEmpty() || isRecording
+        ? next
+        : Math.min(
+            next, rewinds.request(new ServiceEntry.RewindConsumers(rewind.getAsLong()), now));
+  }
+
+  /// A consumer that hangs on a skipped event may never return, so the next event gets a new
+  /// thread.
+  private void replaceOvertaken() {
+    consumers.forEach(
+        (name, running) -> {
+          if (running.consumer.isOvertaken()) {
+            running.cursor.close();
+            consumers.replace(name, running, run(running.consumer.replace()));
+          }
+        });
   }
 
   /// After an outage the replicated time of day is behind, so a new leader corrects it for the

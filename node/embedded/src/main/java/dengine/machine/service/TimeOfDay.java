@@ -6,7 +6,7 @@ import java.io.IOException;
 
 /// The replicated time of day. Commands carry the wall clock of the node that submitted them, and
 /// cluster time fills the gaps between them. It never decreases: after a clock that was ahead, it
-/// stands still until the others have caught up.
+/// stands still until the others have caught up, or an operator resets it.
 final class TimeOfDay {
   private long now;
 
@@ -24,6 +24,11 @@ final class TimeOfDay {
   void stamp(long wallMillis, long clusterTime) {
     offset = wallMillis - clusterTime;
     pass(clusterTime);
+  }
+
+  void reset(long wallMillis, long clusterTime) {
+    now = 0;
+    stamp(wallMillis, clusterTime);
   }
 
   /// Writes `now:8 offset:8`.

@@ -70,6 +70,10 @@ final class Timers {
     return inWallTime.isEmpty() ? Long.MAX_VALUE : inWallTime.first().due();
   }
 
+  Collection<Timer> from(String id) {
+    return byId.tailMap(id).values();
+  }
+
   Collection<Timer> all() {
     return byId.values();
   }

@@ -1,5 +1,6 @@
 package dengine.machine.session;
 
+import dengine.engine.application.ApplicationCode;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.SnapshotPart;
@@ -27,7 +28,7 @@ import java.util.function.Consumer;
 /// No results are stored. The submitting node applies every entry itself, so its [Submitter] gets
 /// the result of the first copy from here. The result that the engine sees is the [Verdict]. In a
 /// snapshot, the machine's name and the sessions precede the application's bytes.
-public final class DeduplicatingMachine implements StateMachine {
+public final class DeduplicatingMachine implements StateMachine, ApplicationCode.Host {
 
   /// The number of sessions that a replica keeps. It is part of the format: all nodes must agree.
   public static final int MAX_SESSIONS = 256;
@@ -210,8 +211,16 @@ public final class DeduplicatingMachine implements StateMachine {
 
   @Override
   public boolean discard() {
-    sessions.clear();
-    return inner.discard();
+    boolean discarded = inner.discard();
+    if (discarded) {
+      sessions.clear();
+    }
+    return discarded;
+  }
+
+  @Override
+  public ApplicationCode application() {
+    return ApplicationCode.of(inner);
   }
 
   @Override

@@ -39,6 +39,7 @@ public final class Submitter {
     final Completion completion;
     byte[] command;
     int retries;
+    boolean onlyAsLeader;
     int attemptsInFlight = 1;
 
     /// This node's term when the latest attempt was sent; the maximum until it is sent.
@@ -85,7 +86,7 @@ public final class Submitter {
     this.execution = execution;
   }
 
-  /// Sets the node that takes the commands. Called before the first [#submit].
+  /// Sets the node that takes the commands. Called before the first command.
   public void attach(Node started) {
     node = started;
   }
@@ -112,10 +113,22 @@ public final class Submitter {
   ///
   /// @param completion gets the result of the application's state machine
   public void submit(byte[] payload, int requiredVersion, Duration timeout, Completion completion) {
+    submit(payload, requiredVersion, false, timeout, completion);
+  }
+
+  /// Like [#submit(byte[], int, Duration, Completion)].
+  ///
+  /// @param onlyAsLeader whether the command fails instead of being forwarded to another node
+  public void submit(
+      byte[] payload,
+      int requiredVersion,
+      boolean onlyAsLeader,
+      Duration timeout,
+      Completion completion) {
     long deadline = node().clock().nanoTime() + timeout.toNanos();
     byte[] command = new byte[Envelope.BYTES + payload.length];
     System.arraycopy(payload, 0, command, Envelope.BYTES, payload.length);
-    Call call = register(command, requiredVersion, deadline, completion);
+    Call call = register(command, requiredVersion, onlyAsLeader, deadline, completion);
     if (call == null) {
       String limit = "of " + MAX_PENDING + " commands after the oldest pending one";
       completion.ended(null, new NodeException.Refused(new Refusal.Overloaded(limit)));
@@ -125,7 +138,11 @@ public final class Submitter {
   }
 
   private synchronized @Nullable Call register(
-      byte[] command, int requiredVersion, long deadline, Completion completion) {
+      byte[] command,
+      int requiredVersion,
+      boolean onlyAsLeader,
+      long deadline,
+      Completion completion) {
     long number = lastNumber + 1;
     long oldest = pending.isEmpty() ? number : pending.firstEntry().getKey();
     if (number - oldest >= MAX_PENDING) {
@@ -135,6 +152,7 @@ public final class Submitter {
     new Envelope(tag, requiredVersion, session, number, oldest, node().appliedIndex())
         .writeInto(command);
     Call call = new Call(number, command, deadline, skips, completion);
+    call.onlyAsLeader = onlyAsLeader;
     pending.put(number, call);
     return call;
   }
@@ -156,7 +174,11 @@ public final class Submitter {
     Completion ended = (verdict, failure) -> attemptEnded(call, due, verdict, failure);
     try {
       Duration timeout = Duration.ofNanos(call.deadline - now);
-      call.isHeld = node().attempt(command, timeout, Duration.ofNanos(patience), urgent, ended);
+      if (call.onlyAsLeader) {
+        node().propose(command, timeout, ended);
+      } else {
+        call.isHeld = node().attempt(command, timeout, Duration.ofNanos(patience), urgent, ended);
+      }
     } catch (Exception thrown) { // from the state machine's estimate of the command's size
       String why = "the state machine rejected the command: " + thrown;
       ended.ended(null, new NodeException.Refused(new Refusal.Invalid(why)));

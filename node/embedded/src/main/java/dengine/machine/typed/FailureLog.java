@@ -27,7 +27,14 @@ public final class FailureLog {
   /// @param event the name of the event in the log
   /// @param fields describe what failed, as `key=value` pairs
   public void report(String event, Supplier<String> fields, Throwable failure) {
-    long suppressed = admit(List.of(event, failure.getClass()));
+    report(event, "", fields, failure);
+  }
+
+  /// Like [#report(String, Supplier, Throwable)], but failures of other sources do not suppress it.
+  ///
+  /// @param source one of a limited number of names, such as that of a command
+  public void report(String event, String source, Supplier<String> fields, Throwable failure) {
+    long suppressed = admit(List.of(event, source, failure.getClass()));
     if (suppressed >= 0) {
       LOG.log(
           System.Logger.Level.WARNING,

@@ -12,7 +12,7 @@ import java.util.List;
 
 /// A saved state that waits in memory to be written to disk. It is kept in chunks, so it can exceed
 /// the 2 GiB of an array and is never copied to grow.
-final class MemorySnapshot extends OutputStream implements StateMachine.View {
+public final class MemorySnapshot extends OutputStream implements StateMachine.View {
   private static final int CHUNK_BYTES = 32 << 10;
 
   private final List<byte[]> full = new ArrayList<>();
@@ -44,12 +44,13 @@ final class MemorySnapshot extends OutputStream implements StateMachine.View {
     }
   }
 
-  long size() {
+  /// The number of bytes.
+  public long size() {
     return (long) full.size() * CHUNK_BYTES + used;
   }
 
   /// Reads what was written.
-  InputStream reader() {
+  public InputStream reader() {
     List<InputStream> parts = new ArrayList<>();
     full.forEach(bytes -> parts.add(new ByteArrayInputStream(bytes)));
     parts.add(new ByteArrayInputStream(chunk, 0, used));

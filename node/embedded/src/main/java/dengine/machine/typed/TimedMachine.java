@@ -1,9 +1,11 @@
 package dengine.machine.typed;
 
+import dengine.engine.application.ApplicationCode;
 import dengine.engine.spi.StateMachine;
 import java.io.IOException;
 
-/// A `SimpleStateMachine` that also changes when time passes. [TypedAdapter] makes these calls.
+/// A `SimpleStateMachine` that runs a service: it also changes when time passes, and verifies its
+/// own snapshots. [TypedAdapter] makes these calls.
 public interface TimedMachine {
 
   /// Called for every entry, before its command if it has one. An exception stops the node.
@@ -15,9 +17,27 @@ public interface TimedMachine {
   /// See [StateMachine#nextDeadline]. Any thread.
   long nextDeadline();
 
-  /// Whether [#view] is used in place of `SimpleStateMachine.save`.
-  boolean hasView();
+  /// Whether [#view] leaves the slow work to the background.
+  boolean savesInBackground();
 
-  /// Captures the state for a snapshot that is written in the background.
+  /// Captures the state for a snapshot, in place of `SimpleStateMachine.save`.
   StateMachine.View view() throws IOException;
+
+  /// The sum of the hashes of what the commands and timers have done since the last call.
+  long takeOutcomes();
+
+  /// Whether the latest digest covers the application's state.
+  boolean comparesState();
+
+  /// One of the application's classes.
+  Class<?> code();
+
+  /// See [ApplicationCode#checkpoint].
+  long checkpoint(long index);
+
+  /// See [ApplicationCode#diverged]. Called on any instance.
+  void diverged(int member, long agreedIndex);
+
+  /// See [ApplicationCode#recovered]. Called on any instance.
+  void recovered(int member, long appliedIndex);
 }

@@ -5,7 +5,10 @@ import dengine.api.ClusterUnavailableException;
 import dengine.api.EngineStoppedException;
 import dengine.api.InvalidRequestException;
 import dengine.api.service.CommandRejectedException;
+import dengine.engine.application.ApplicationCode;
+import dengine.engine.spi.Clock;
 import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageEngine;
 import dengine.machine.Codec;
 import dengine.machine.CommandFailedException;
 import dengine.machine.SimpleStateMachine;
@@ -28,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs a [SimpleStateMachine]: decodes its commands, keeps readers away while it changes, and
 /// takes its snapshots. The result of a command is the machine's, or a [Failure].
-public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implements StateMachine {
+public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
+    implements StateMachine, ApplicationCode.Host {
 
   /// The result of a command for which the machine threw an exception.
   public record Failure(Exception cause) {
@@ -37,9 +41,6 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
       return new CommandFailedException(cause);
     }
   }
-
-  /// Loading a snapshot on trial needs memory for a second state.
-  private static final long MAX_TRIAL_BYTES = 16 << 20;
 
   /// The shared instances that a node uses or has changed.
   private static final Queue<WeakReference<Object>> USED = new ConcurrentLinkedQueue<>();
@@ -56,6 +57,8 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
 
   private final Codec<C> codec;
   private final FailureLog log;
+  private final TrialLoad trials;
+  private final TypedApplication application;
   private final LongAdder failures = new LongAdder();
 
   /// The machine is not thread-safe, and readers run on the application's threads.
@@ -67,6 +70,9 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   private volatile @Nullable Throwable broken;
   private int version = 1;
 
+  /// Whether the version has changed since the last batch.
+  private boolean versionIsNew;
+
   /// @param factory returns an empty machine, or one whose `load` replaces all of its state
   @SuppressWarnings("ReferenceEquality") // two empty machines may be equal
   public TypedAdapter(Supplier<M> factory) {
@@ -74,6 +80,8 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     this.prototype = create();
     this.codec = Objects.requireNonNull(prototype.codec(), "codec() returned null");
     this.log = new FailureLog(prototype.name());
+    this.trials = new TrialLoad(prototype.name());
+    this.application = new TypedApplication(this, prototype, codec);
     M first = create();
     this.machine = first;
     this.shared = first == prototype;
@@ -96,6 +104,17 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     return Objects.requireNonNull(factory.get(), "the state machine's factory returned null");
   }
 
+  /// Records the outcomes of commands in a node's storage. Called before the node starts.
+  public void recordIn(StorageEngine storage, Clock clock) {
+    application.recorder =
+        new OutcomeRecorder(storage, clock, log, this::digest, application.release());
+  }
+
+  @Override
+  public ApplicationCode application() {
+    return application;
+  }
+
   /// See [SimpleStateMachine#name].
   public String name() {
     return prototype.name();
@@ -112,14 +131,19 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
       step = "decoded again";
       var unused = decode(bytes);
       return bytes;
-    } catch (Exception failure) {
-      var rejected =
-          new InvalidRequestException(
-              "the command %s cannot be %s: %s"
-                  .formatted(command.getClass().getName(), step, failure));
-      rejected.initCause(failure);
-      throw rejected;
+    } catch (Throwable failure) {
+      throw invalid(command, step, failure);
     }
+  }
+
+  private static InvalidRequestException invalid(Object command, String step, Throwable failure) {
+    Callbacks.requireSurvivable(failure);
+    var rejected =
+        new InvalidRequestException(
+            "the command %s cannot be %s: %s"
+                .formatted(command.getClass().getName(), step, failure));
+    rejected.initCause(failure);
+    return rejected;
   }
 
   private C decode(byte[] bytes) throws IOException {
@@ -127,8 +151,14 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   }
 
   /// See [SimpleStateMachine#requiredVersion].
+  ///
+  /// @throws InvalidRequestException if that throws
   public int requiredVersionOf(C command) {
-    return prototype.requiredVersion(command);
+    try {
+      return prototype.requiredVersion(command);
+    } catch (Throwable failure) {
+      throw invalid(command, "checked for its version", failure);
+    }
   }
 
   /// Runs a query between two batches, however long it has to wait for that. Any thread.
@@ -198,6 +228,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   @Override
   public void apply(Batch batch) {
     M current = current();
+    long outcomes = 0;
     lockForWriting();
     try {
       TimedMachine timed = current instanceof TimedMachine it ? it : null;
@@ -206,11 +237,17 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
           timed.passTime(batch.index(i), batch.time(i));
         }
         if (batch.isCommand(i)) {
-          apply(current, batch, i);
+          Object result = apply(current, batch, i);
+          outcomes += timed == null ? TypedApplication.hash(batch.index(i), result) : 0;
         }
       }
       if (timed != null) {
+        outcomes = timed.takeOutcomes();
         timed.changed();
+      }
+      versionIsNew = false;
+      if (application.recorder != null) {
+        application.recorder.applied(batch, outcomes); // before a reader can see the batch
       }
     } catch (Throwable fatal) {
       broken = fatal;
@@ -221,15 +258,17 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
     }
   }
 
-  private void apply(M current, Batch batch, int i) {
+  private @Nullable Object apply(M current, Batch batch, int i) {
     changed = true;
+    application.beforeCommand(batch.index(i), batch.command(i));
     C command;
     try {
       command = decode(batch.command(i));
     } catch (Exception failure) {
       throw new IllegalStateException(
           ("the command at index %d cannot be decoded (%s); run a release of the application that"
-                  + " knows it, and give new commands a requiredVersion")
+                  + (" knows it and whose constructors accept it, and give new commands a"
+                      + " requiredVersion"))
               .formatted(batch.index(i), failure),
           failure);
     }
@@ -243,46 +282,85 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
         log.report("command-failed", () -> "index=" + batch.index(i), thrown);
       }
       result = new Failure(thrown);
+    } catch (Error fatal) {
+      if (!(current instanceof TimedMachine)) {
+        String name = command.getClass().getSimpleName();
+        Callbacks.logFatal(fatal, log, () -> "index=" + batch.index(i) + " request=" + name);
+      }
+      throw fatal;
     }
     if (result != null) {
       batch.complete(i, result);
     }
+    return result;
   }
 
   @Override
   public Optional<View> view() {
-    MemorySnapshot snapshot = new MemorySnapshot();
     try {
-      if (current() instanceof TimedMachine timed && timed.hasView()) {
-        return Optional.of(timed.view());
+      View view = current() instanceof TimedMachine timed ? timed.view() : save();
+      if (application.recorder != null) {
+        application.recorder.viewed();
       }
-      current().save(snapshot);
+      return Optional.of(view);
     } catch (IOException failure) {
-      throw new UncheckedIOException(failure);
+      throw new UncheckedIOException(failure.getMessage(), failure);
     }
-    if (!shared && snapshot.size() <= MAX_TRIAL_BYTES) {
-      requireLoadable(snapshot);
-    }
-    return Optional.of(snapshot);
   }
 
   /// The log is deleted behind a snapshot, so one that `load` cannot read would lose the data on
-  /// every node at once. A forgotten flush is enough for that. The trial holds the lock, so that a
-  /// correct `load` does no harm even if the instances share state, against the rules.
-  private void requireLoadable(MemorySnapshot snapshot) {
-    String problem = "load() does not restore what save() wrote (%s); does save() flush?";
+  /// every node at once. A forgotten flush is enough for that.
+  private View save() throws IOException {
+    MemorySnapshot snapshot = new MemorySnapshot();
+    current().save(snapshot);
     OptionalLong saved = digest();
+    boolean isLoaded = !shared && trials.fits(snapshot.size());
+    if (isLoaded) {
+      requireLoadable(snapshot, saved);
+    } else if (shared) {
+      trials.warn("the factory returns a single instance; let it create new ones");
+    }
+    if (snapshot.size() == 0 && application.isStopping && !(isLoaded && saved.isPresent())) {
+      throw new IllegalStateException("save() wrote nothing; does it flush?");
+    }
+    return snapshot;
+  }
+
+  /// Holds the lock, so that a correct `load` does no harm even if the instances share state,
+  /// against the rules.
+  private void requireLoadable(MemorySnapshot snapshot, OptionalLong saved) {
+    String problem = "load() does not restore what save() wrote (%s); does save() flush?";
     OptionalLong loaded;
     lockForWriting();
     try {
-      loaded = load(snapshot.reader()).digest();
+      loaded = Callbacks.digest(load(snapshot.reader())::digest, log);
     } catch (Exception failure) {
       throw new IllegalStateException(problem.formatted(failure), failure);
     } finally {
       lock.writeLock().unlock();
     }
-    if (!loaded.equals(saved)) {
+    if (saved.isPresent() && !loaded.equals(saved)) {
       throw new IllegalStateException(problem.formatted("the digest differs"));
+    }
+  }
+
+  /// Starts again from the initial state, after a replay that was only a check.
+  @Override
+  public boolean discard() {
+    if (!shared) {
+      version = 1;
+      machine = create();
+      replaced(0);
+    }
+    return !shared;
+  }
+
+  private void replaced(long index) {
+    if (machine instanceof TimedMachine timed) {
+      timed.changed();
+    }
+    if (application.recorder != null) {
+      application.recorder.restored(index);
     }
   }
 
@@ -294,9 +372,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
       changed = true;
       machine = null;
       machine = load(snapshot);
-      if (machine instanceof TimedMachine timed) {
-        timed.changed();
-      }
+      replaced(index);
     } catch (Throwable failure) {
       broken = failure;
       throw failure;
@@ -316,6 +392,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
   public void setVersion(int next) {
     lockForWriting();
     try {
+      versionIsNew |= version != next;
       version = next;
       M current = machine;
       if (current != null) {
@@ -333,7 +410,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
 
   @Override
   public boolean pausesForSnapshot() {
-    return !(prototype instanceof TimedMachine timed && timed.hasView());
+    return !(prototype instanceof TimedMachine timed && timed.savesInBackground());
   }
 
   @Override
@@ -359,7 +436,19 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C> implement
 
   @Override
   public OptionalLong digest() {
-    return current().digest();
+    M current = current();
+    OptionalLong digest = Callbacks.digest(current::digest, log);
+    application.comparesState =
+        digest.isPresent() && !(current instanceof TimedMachine timed && !timed.comparesState());
+    return digest;
+  }
+
+  /// See [ApplicationCode#checkpoint].
+  long checkpoint(long index) {
+    if (application.recorder != null && !versionIsNew) {
+      application.recorder.idle();
+    }
+    return current() instanceof TimedMachine timed ? timed.checkpoint(index) : 0;
   }
 
   @Override

@@ -261,7 +261,9 @@ final class Epoch<S, E> {
   }
 
   private Outcome failed(HandlerCall<S, E> call, Throwable problem) {
-    monitor.failures.add(problem instanceof CommandRejectedException ? 0 : 1);
+    if (!(problem instanceof CommandRejectedException)) {
+      monitor.failed(call.name());
+    }
     return parts.outcomeOf("command-failed", call.name(), problem);
   }
 
@@ -270,7 +272,7 @@ final class Epoch<S, E> {
       rows.open.timersFired++;
       return;
     }
-    monitor.failures.increment();
+    monitor.failed(call.name());
     parts.report("timer-failed", "request=" + call.name() + " detail=\"it is retried\"", problem);
     Layer writes = new Layer(rows.layer, false);
     TimerRows.Changes changes = timers.change(writes);

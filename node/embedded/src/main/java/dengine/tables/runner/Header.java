@@ -103,6 +103,7 @@ public final class Header {
         timerBytes,
         failedTimers,
         Long.MAX_VALUE,
-        callers);
+        callers,
+        timeOfDay);
   }
 }

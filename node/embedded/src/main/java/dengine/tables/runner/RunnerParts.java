@@ -40,7 +40,7 @@ public record RunnerParts<S, E>(
   void report(String event, String fields, Throwable thrown) {
     host.handlerFailed(event + " " + fields, thrown);
     try {
-      service.types().log.report(event, () -> fields, thrown);
+      service.types().log.report(event, fields, () -> fields, thrown);
     } catch (RuntimeException | StackOverflowError unprintable) {
       var substitute = new IllegalStateException("cannot print a " + thrown.getClass().getName());
       service.types().log.report(event, () -> fields, substitute);

@@ -66,7 +66,7 @@ final class ServiceMachineTest {
 
     void restart() throws IOException {
       ByteArrayOutputStream out = new ByteArrayOutputStream();
-      if (machine.hasView()) {
+      if (machine.savesInBackground()) {
         machine.view().writeTo(out);
       } else {
         machine.save(out);
@@ -338,7 +338,7 @@ final class ServiceMachineTest {
 
     own.restart();
 
-    assertThat(calls).containsExactly("view", "decode [42]");
+    assertThat(calls).containsExactly("view", "decode [42]", "decode [42]");
     assertThat(own.machine.nextDeadline()).isEqualTo(10);
   }
 

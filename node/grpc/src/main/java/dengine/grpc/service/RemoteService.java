@@ -4,6 +4,7 @@ import dengine.api.Leader;
 import dengine.api.Member;
 import dengine.api.ReadPolicy;
 import dengine.grpc.call.ResultSize;
+import dengine.proto.v1.EventSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +46,9 @@ public interface RemoteService {
   }
 
   /// The events that follow a position, as JSON.
-  record Events(long after, List<byte[]> values) implements ResultSize.Known {
+  ///
+  /// @param source of the position after these events
+  record Events(long after, List<byte[]> values, EventSource source) implements ResultSize.Known {
     /// The position after these events.
     public long end() {
       return after + values.size();
@@ -89,9 +92,11 @@ public interface RemoteService {
   /// Returns the next page of events, as soon as there is one.
   ///
   /// @param after if empty, the page is empty too, and is at the end of the feed
+  /// @param source of that position
   /// @param wait after this time, the page is empty
   /// @param deadline limits the time to find the end of the feed
-  CompletableFuture<Events> events(OptionalLong after, Duration wait, Duration deadline);
+  CompletableFuture<Events> events(
+      OptionalLong after, EventSource source, Duration wait, Duration deadline);
 
   /// Ends the calls that wait for events, and rejects new ones.
   void close();

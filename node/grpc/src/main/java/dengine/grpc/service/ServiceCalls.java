@@ -105,7 +105,7 @@ record ServiceCalls(
             () ->
                 router
                     .forEvents(pipeline.caller(), request.getService())
-                    .events(after, wait, pipeline.deadline()));
+                    .events(after, request.getSource(), wait, pipeline.deadline()));
     var unused =
         result.thenAccept(
             page -> {
@@ -137,6 +137,7 @@ record ServiceCalls(
     EventPage.Builder page =
         EventPage.newBuilder()
             .setClusterId(clusterId)
+            .setSource(events.source())
             .setClusterIdentity(clusterIdentity.getAsLong());
     long number = events.after();
     for (byte[] json : events.values()) {

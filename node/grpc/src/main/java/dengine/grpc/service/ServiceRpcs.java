@@ -12,6 +12,7 @@ import dengine.grpc.request.RequestPipelines;
 import dengine.grpc.service.RemoteService.Events;
 import dengine.grpc.service.RemoteService.Response;
 import dengine.proto.v1.EventPage;
+import dengine.proto.v1.EventSource;
 import dengine.proto.v1.FetchEvents;
 import dengine.proto.v1.QueryRequest;
 import dengine.proto.v1.ServiceGrpc.ServiceImplBase;
@@ -79,7 +80,7 @@ final class ServiceRpcs extends ServiceImplBase {
     PageStream stream =
         new PageStream(Calls.serverSide(caller), pipelines.forCall(), request.getService());
     if (request.hasAfter() && request.getAfter() >= 0) {
-      stream.send(new Events(request.getAfter(), List.of()), null);
+      stream.send(new Events(request.getAfter(), List.of(), request.getSource()), null);
     } else {
       FetchEvents.Builder first = FetchEvents.newBuilder();
       stream.fetch(request.hasAfter() ? first.setAfter(request.getAfter()) : first);
@@ -94,6 +95,7 @@ final class ServiceRpcs extends ServiceImplBase {
     private final String service;
     private final @Nullable SocketAddress origin = RemoteAddressInterceptor.ofThisCall();
     private long position;
+    private EventSource source = EventSource.getDefaultInstance();
     private long unreadBytes;
     private boolean fetching = true;
     private boolean over;
@@ -125,6 +127,7 @@ final class ServiceRpcs extends ServiceImplBase {
       }
       call.onNext(calls.write(page));
       position = page.end();
+      source = page.source();
       fetching = false;
       if (!call.isReady()) {
         countUnread(page.bytes());
@@ -143,7 +146,11 @@ final class ServiceRpcs extends ServiceImplBase {
       if (!over && !fetching && call.isReady()) {
         fetching = true;
         countUnread(-unreadBytes);
-        fetch(FetchEvents.newBuilder().setAfter(position).setWaitMs(KEEPALIVE_MILLIS));
+        fetch(
+            FetchEvents.newBuilder()
+                .setAfter(position)
+                .setSource(source)
+                .setWaitMs(KEEPALIVE_MILLIS));
       }
     }
 

@@ -3,6 +3,7 @@ package dengine.client.connection;
 import dengine.api.ReadPolicy;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.EventPage;
+import dengine.proto.v1.EventSource;
 import dengine.proto.v1.FetchEvents;
 import dengine.proto.v1.QueryRequest;
 import dengine.proto.v1.Reply;
@@ -49,8 +50,12 @@ public record ServiceCommands(String service) {
   }
 
   /// Gets the events after a position, or an empty page if there are none within a time.
-  public ClientCommand<EventPage> events(long after, Duration wait) {
-    return fetch(FetchEvents.newBuilder().setAfter(after).setWaitMs((int) wait.toMillis()));
+  public ClientCommand<EventPage> events(long after, EventSource source, Duration wait) {
+    return fetch(
+        FetchEvents.newBuilder()
+            .setAfter(after)
+            .setSource(source)
+            .setWaitMs((int) wait.toMillis()));
   }
 
   private ClientCommand<EventPage> fetch(FetchEvents.Builder request) {

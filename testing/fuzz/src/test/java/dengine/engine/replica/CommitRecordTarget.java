@@ -1,5 +1,6 @@
 package dengine.engine.replica;
 
+import dengine.engine.file.MetaRecords;
 import dengine.fuzz.Meter;
 import dengine.fuzz.Target;
 import dengine.raft.Position;

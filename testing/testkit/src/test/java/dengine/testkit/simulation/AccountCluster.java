@@ -1,6 +1,5 @@
 package dengine.testkit.simulation;
 
-import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.engine.Node;
 import dengine.engine.NodeBuilder;
@@ -9,47 +8,27 @@ import dengine.engine.Persistence;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StateMachine;
-import dengine.engine.spi.StorageEngine;
 import dengine.raft.Membership;
-import dengine.testkit.simulation.machine.InvariantChecker;
-import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
-import dengine.testkit.simulation.machine.SimulatedNetwork;
 import dengine.testkit.simulation.machine.SystemUnderTest;
-import dengine.testkit.simulation.scenario.Coverage;
-import dengine.testkit.simulation.scenario.EventScheduler;
-import dengine.testkit.simulation.scenario.FaultKind;
-import dengine.testkit.simulation.scenario.RunParameters;
-import dengine.testkit.simulation.scenario.RunPlan;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// Three simulated voters that replicate a balance. It has only the faults that a test causes.
-final class AccountCluster implements SystemUnderTest.Workload {
+/// Three simulated voters that replicate a balance.
+final class AccountCluster extends ScriptedCluster {
 
   /// Node 1 subtracts this amount instead of adding it.
   static final int MISREAD = 100;
 
-  final Random random;
-  final SimulatedCluster simulated;
-
-  /// Injects a bug by changing what a starting node finds.
-  Consumer<StorageEngine> beforeStart = storage -> {};
-
-  private final EventScheduler scheduler = new EventScheduler();
   private final Persistence persistence;
   private final Map<Integer, Running> latest = new TreeMap<>();
   private long deposits;
@@ -118,30 +97,9 @@ final class AccountCluster implements SystemUnderTest.Workload {
   ///
   /// @param powerCuts whether a crash may lose unsynced data
   AccountCluster(long seed, Persistence persistence, boolean powerCuts) {
+    super(seed, powerCuts);
     this.persistence = persistence;
-    RunPlan plan = RunPlan.of(seed).nodes(3).blind();
-    for (FaultKind kind : FaultKind.values()) {
-      plan = powerCuts && kind == FaultKind.POWER_CUTS ? plan : plan.without(kind);
-    }
-    random = new Random(seed);
-    RunParameters parameters;
-    do {
-      parameters = RunParameters.random(random, plan).healed();
-    } while (parameters.learners() > 0 || !parameters.losesPower());
-    var coverage = new Coverage();
-    var checker = new InvariantChecker(random, coverage);
-    checker.ignoreDisks();
-    checker.ignoreSnapshots();
-    var network = new SimulatedNetwork(scheduler, random, parameters);
-    simulated =
-        new SimulatedCluster(
-            plan, parameters, scheduler, random, coverage, checker, network, new TreeMap<>());
-    for (int id = 1; id <= 3; id++) {
-      simulated.machines().put(id, new SimulatedMachine(simulated, this, id));
-    }
-    simulated.machines().values().forEach(SimulatedMachine::start);
-    run(2000);
-    elect(1);
+    startAll();
     deposit(0);
     run(100);
   }
@@ -170,11 +128,7 @@ final class AccountCluster implements SystemUnderTest.Workload {
     return latest.get(parts.id());
   }
 
-  SimulatedMachine machine(int id) {
-    return simulated.machine(id);
-  }
-
-  /// The node that started last on this machine, even if it has stopped.
+  @Override
   Node node(int id) {
     return latest.get(id).node;
   }
@@ -185,23 +139,6 @@ final class AccountCluster implements SystemUnderTest.Workload {
 
   void reportCorruption(int id) {
     latest.get(id).account.corruption.accept(new IOException("bad checksum"));
-  }
-
-  int awaitLeader() {
-    await(() -> leaders().size() == 1);
-    return leaders().getFirst();
-  }
-
-  private List<Integer> leaders() {
-    return simulated.ids().stream().filter(id -> machine(id).leads()).toList();
-  }
-
-  void elect(int id) {
-    int leader = awaitLeader();
-    if (leader != id) {
-      finish(node(leader).transferLeadership(id));
-      await(machine(id)::leads);
-    }
   }
 
   /// Returns once the deposit is acknowledged.
@@ -227,50 +164,8 @@ final class AccountCluster implements SystemUnderTest.Workload {
     run(50);
   }
 
-  private void finish(CompletableFuture<?> future) {
-    await(future::isDone);
-    assertThat(future).isCompleted();
-  }
-
-  void run(long millis) {
-    scheduler.runUntil(scheduler.now() + millis * RunParameters.MILLI);
-  }
-
-  void await(BooleanSupplier condition) {
-    for (int waited = 0; !condition.getAsBoolean(); waited++) {
-      if (waited == 20_000) {
-        throw new AssertionError("no progress on " + simulated.machines());
-      }
-      run(1);
-    }
-  }
-
-  @Override
-  public void begin() {}
-
-  @Override
-  public void end() {}
-
-  @Override
-  public boolean isServed() {
-    return deposits > 0;
-  }
-
-  @Override
-  public void judge() {}
-
   @Override
   public long successes() {
     return deposits;
-  }
-
-  @Override
-  public long unknown() {
-    return 0;
-  }
-
-  @Override
-  public boolean isDecided() {
-    return true;
   }
 }

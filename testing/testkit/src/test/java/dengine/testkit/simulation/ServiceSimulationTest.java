@@ -84,8 +84,7 @@ final class ServiceSimulationTest {
     "CONSUMER_IS_NOT_REGISTERED, a stuck consumer stops no commands",
     "RETRY_IS_A_NEW_COMMAND, was applied twice",
     "NO_EVICTION_CHECK, was applied twice",
-    "MEANING_FOLLOWS_THE_RELEASE, another node Call",
-    "NEW_COMMAND_IS_NOT_HELD_BACK, stopped itself"
+    "MEANING_FOLLOWS_THE_RELEASE, another node Call"
   })
   @Tag("slow")
   void injectedBugIsFound(ServiceBug bug, String message) {

@@ -182,6 +182,26 @@ public final class ExpectedLog extends ForwardingStorage {
     }
 
     @Override
+    public Optional<byte[]> outcomeRecord() {
+      return inner.outcomeRecord();
+    }
+
+    @Override
+    public void setOutcomeRecord(byte[] bytes) {
+      inner.setOutcomeRecord(bytes);
+    }
+
+    @Override
+    public Optional<byte[]> memberSchemas() {
+      return inner.memberSchemas();
+    }
+
+    @Override
+    public void setMemberSchemas(byte[] bytes) {
+      inner.setMemberSchemas(bytes);
+    }
+
+    @Override
     public boolean isDrained() {
       return inner.isDrained();
     }

@@ -6,11 +6,11 @@ import dengine.engine.spi.Transport;
 import dengine.raft.Message;
 
 /// Passes everything on to another transport. Subclasses change what is sent or received.
-class ForwardingTransport implements Transport {
+public class ForwardingTransport implements Transport {
 
   private final Transport network;
 
-  ForwardingTransport(Transport network) {
+  protected ForwardingTransport(Transport network) {
     this.network = network;
   }
 

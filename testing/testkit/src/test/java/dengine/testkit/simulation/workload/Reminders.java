@@ -71,10 +71,7 @@ final class Reminders {
     if (!isNew) {
       return first;
     }
-    Service<State, Changed> second = first.command(Negate.class, this::execute);
-    return bug == ServiceBug.NEW_COMMAND_IS_NOT_HELD_BACK
-        ? second.version(2)
-        : second.version(2, Negate.class);
+    return first.command(Negate.class, this::execute).version(2, Negate.class);
   }
 
   private Long execute(State state, Request request, Context<Changed> context) {

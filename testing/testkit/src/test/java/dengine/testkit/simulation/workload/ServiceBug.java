@@ -26,7 +26,5 @@ public enum ServiceBug {
   /// No remote command looks old enough to have been forgotten with an evicted caller.
   NO_EVICTION_CHECK,
   /// The new release changes the meaning of a command before the version has risen.
-  MEANING_FOLLOWS_THE_RELEASE,
-  /// The new release does not declare the version of its new command.
-  NEW_COMMAND_IS_NOT_HELD_BACK
+  MEANING_FOLLOWS_THE_RELEASE
 }

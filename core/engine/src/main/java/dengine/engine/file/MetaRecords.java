@@ -1,4 +1,4 @@
-package dengine.engine.replica;
+package dengine.engine.file;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -8,20 +8,22 @@ import java.util.function.Function;
 import java.util.zip.CRC32C;
 
 /// Frames the records that a meta store keeps for the engine: `version:1 incarnation:8 body crc:4`.
-final class MetaRecords {
+public final class MetaRecords {
 
   private static final byte VERSION = 1;
 
   private MetaRecords() {}
 
-  static byte[] encode(long incarnation, int bodyBytes, Consumer<ByteBuffer> body) {
+  /// Frames a body of the given length.
+  public static byte[] encode(long incarnation, int bodyBytes, Consumer<ByteBuffer> body) {
     ByteBuffer out = ByteBuffer.allocate(13 + bodyBytes).put(VERSION).putLong(incarnation);
     body.accept(out);
     return out.putInt(checksum(out)).array();
   }
 
   /// Empty if the record is corrupt or belongs to another disk. Ignores trailing bytes.
-  static <T> Optional<T> decode(long incarnation, byte[] bytes, Function<ByteBuffer, T> body) {
+  public static <T> Optional<T> decode(
+      long incarnation, byte[] bytes, Function<ByteBuffer, T> body) {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     try {
       if (in.get() != VERSION || in.getLong() != incarnation) {

@@ -1,0 +1,43 @@
+package dengine.engine.application;
+
+import dengine.raft.Message;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// What services need from their node besides the log: messages to other members, the time of day,
+/// and the free space. Thread-safe.
+public interface ServiceSupport {
+
+  /// Receives the messages of other members, on the transport's threads. It must not block.
+  @FunctionalInterface
+  interface Listener {
+    /// A message has arrived.
+    void received(int from, byte[] message);
+  }
+
+  /// Sets the receiver of messages. Until then, they are dropped.
+  void listen(Listener receiver);
+
+  /// Queues a message, which may be lost but never arrives twice. The committed cluster version
+  /// must be one that no release up to 0.4.0 can run.
+  void send(int to, byte[] message);
+
+  /// Passes a proposal to the listener if it carries a message, and returns whether it does.
+  boolean deliver(int from, Message.Forward.Propose proposal);
+
+  /// The time that the wall clocks of a majority of the voters have reached, in milliseconds since
+  /// 1970; empty while too few of them are heard.
+  OptionalLong timeOfDay();
+
+  /// The wall clock of the leader; empty unless that is another node, which this one hears.
+  OptionalLong leadersTimeOfDay();
+
+  /// By how many bytes the state may grow until the first voter is full.
+  long freeBytes();
+
+  /// Why the last attempt to take a snapshot has failed; empty if it has not.
+  Optional<Throwable> snapshotFailure();
+
+  /// Stops the node because of an error.
+  void stopNode(Throwable cause);
+}

@@ -1,0 +1,15 @@
+package dengine.machine.definition;
+
+import dengine.json.TypeGraph;
+
+/// A codec whose commands are JSON, so that other nodes can tell which of them it can decode.
+public interface DescribedCodec {
+
+  /// The JSON that it decodes.
+  TypeGraph types();
+
+  /// Where the JSON begins in a command that starts at an offset; -1 if the command has none.
+  default int jsonOffset(byte[] bytes, int from) {
+    return from;
+  }
+}

@@ -1,0 +1,183 @@
+package dengine.machine.service;
+
+import dengine.engine.Node;
+import dengine.machine.typed.FailureLog;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Finds what is wrong with a service, as one node sees it. Every user may read the sentences, so
+/// they contain names and numbers, but no data and no messages of exceptions. Thread-safe.
+public final class ServiceHealth {
+  private static final System.Logger LOG = System.getLogger(FailureLog.class.getName());
+  private static final long CHECK_NANOS = 500_000_000;
+  private static final Duration MAX_SKEW = Duration.ofSeconds(5);
+  private static final Duration MAX_TIME_AHEAD = Duration.ofMinutes(1);
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration RECENT = Duration.ofMinutes(5);
+
+  private final Node node;
+  private final ServiceMonitor activity;
+  private final Function<String, @Nullable FeedConsumer> consumers;
+
+  // Owned by the worker.
+  private long nextCheck = System.nanoTime();
+  private long quietUntil = System.nanoTime();
+
+  ServiceHealth(
+      Node node, ServiceMonitor activity, Function<String, @Nullable FeedConsumer> consumers) {
+    this.node = node;
+    this.activity = activity;
+    this.consumers = consumers;
+  }
+
+  /// Logs what no other part of the node does. Called at least once a second.
+  void log() {
+    long now = System.nanoTime();
+    if (now - nextCheck < 0) {
+      return;
+    }
+    nextCheck = now + CHECK_NANOS;
+    activity.calls.logStalled();
+    if (now - quietUntil >= 0) {
+      List<String> problems = ofClocks();
+      quietUntil = problems.isEmpty() ? now : now + LOG_INTERVAL.toNanos();
+      for (String problem : problems) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "node=%d event=clock-skew detail=\"%s\"".formatted(node.id(), problem));
+      }
+    }
+  }
+
+  /// One sentence for each problem.
+  public List<String> warnings() {
+    List<String> all = new ArrayList<>();
+    ServiceSummary summary = activity.summary();
+    for (String consumer : summary.consumers().keySet()) {
+      consumerProblem(consumer).ifPresent(it -> all.add("the consumer " + consumer + " " + it));
+    }
+    if (node.isLeading()) {
+      all.addAll(ofReplicatedState(summary));
+    }
+    all.addAll(ofHandlers());
+    all.addAll(ofClocks());
+    if (node.services().snapshotFailure().isPresent()) {
+      all.add("snapshots fail, so the log grows; see event=snapshot-failed in the node's log");
+    }
+    return all;
+  }
+
+  /// What keeps a consumer from making progress. Only the leader knows that.
+  public Optional<String> consumerProblem(String name) {
+    ServiceSummary summary = activity.summary();
+    long lag = summary.lastEvent() - summary.consumers().getOrDefault(name, summary.lastEvent());
+    if (!node.isLeading() || lag == 0) {
+      return Optional.empty();
+    }
+    FeedConsumer consumer = consumers.apply(name);
+    if (consumer == null) {
+      return Optional.of(
+          "does not run on the leader, and is %d events behind; start it on every node, or call"
+                  .formatted(lag)
+              + " removeConsumer");
+    }
+    return consumer.trouble().map(it -> it.describe(activity.name + " " + name));
+  }
+
+  private List<String> ofReplicatedState(ServiceSummary summary) {
+    List<String> all = new ArrayList<>();
+    if (summary.feedIsFull()) {
+      all.add("the feed is full behind a consumer, so commands are rejected");
+    }
+    if (summary.failedTimers() > 0) {
+      all.add(
+          "%d timers have failed, and are being retried; see `dengine service timers %s --failed`"
+              .formatted(summary.failedTimers(), activity.name));
+    }
+    if (!node.fullVoters().isEmpty() || activity.wasOutOfQuota(RECENT)) {
+      all.add(
+          "commands that add data are rejected, because the quota is reached; delete rows or keys,"
+              + " or raise limits.max_data_size on all nodes");
+    }
+    return all;
+  }
+
+  private List<String> ofHandlers() {
+    List<String> all = new ArrayList<>();
+    List<String> failed = activity.failedWithin(RECENT);
+    if (!failed.isEmpty()) {
+      all.add(
+          "handlers have failed in the last %d minutes: %s; see the node's log"
+              .formatted(RECENT.toMinutes(), String.join(", ", failed)));
+    }
+    activity
+        .calls
+        .oldest(RunningCalls.Kind.HANDLER)
+        .filter(call -> call.age().compareTo(RunningCalls.PATIENCE) > 0)
+        .ifPresent(
+            call ->
+                all.add(
+                    "the handler of %s has been running for %d s; see event=handler-stalled in the"
+                            .formatted(call.name, call.age().toSeconds())
+                        + " node's log"));
+    return all;
+  }
+
+  private List<String> ofClocks() {
+    List<String> all = new ArrayList<>();
+    Duration skew = clockSkew();
+    if (skew.abs().compareTo(MAX_SKEW) > 0) {
+      all.add(
+          "this node's clock is %d s %s those of a majority; check the time on all nodes"
+              .formatted(skew.abs().toSeconds(), skew.isNegative() ? "behind" : "ahead of"));
+    }
+    Duration ahead = timeAhead();
+    if (ahead.compareTo(MAX_TIME_AHEAD) > 0) {
+      all.add(
+          ("the service's time of day is %d s ahead of the clocks, and stands still until they catch"
+                  + " up; if they are right, run `dengine service reset-time %s`")
+              .formatted(ahead.toSeconds(), activity.name));
+    }
+    return all;
+  }
+
+  /// How far this node's clock is ahead of those of a majority; zero if that is not known.
+  public Duration clockSkew() {
+    long own = node.clock().wallMillis();
+    return Duration.ofMillis(own - node.services().timeOfDay().orElse(own));
+  }
+
+  /// How far the replicated time of day is ahead of the clocks. With tables, it corrects itself.
+  public Duration timeAhead() {
+    long time = activity.summary().timeOfDay();
+    return activity.logsTimeOfDay
+        ? Duration.ofMillis(Math.max(0, time - node.services().timeOfDay().orElse(time)))
+        : Duration.ZERO;
+  }
+
+  /// For how long a handler has been running at most.
+  public Duration longestHandler() {
+    return activity
+        .calls
+        .oldest(RunningCalls.Kind.HANDLER)
+        .map(RunningCalls.Call::age)
+        .orElse(Duration.ZERO);
+  }
+
+  /// For how long a consumer on this node has been failing or hanging on one event at most.
+  public Duration longestConsumerStall() {
+    return activity.summary().consumers().keySet().stream()
+        .filter(name -> node.isLeading())
+        .flatMap(name -> Stream.ofNullable(consumers.apply(name)))
+        .flatMap(consumer -> consumer.trouble().stream())
+        .map(FeedConsumer.Trouble::age)
+        .max(Comparator.naturalOrder())
+        .orElse(Duration.ZERO);
+  }
+}

@@ -1,0 +1,249 @@
+package dengine.machine.typed;
+
+import dengine.api.EngineStoppedException;
+import dengine.engine.application.ApplicationCode;
+import dengine.engine.spi.Clock;
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageEngine;
+import dengine.engine.spi.StorageException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Records the outcomes of commands before their callers learn them, and checks a replay against
+/// that record (rule A10). Owned by the thread that applies.
+///
+/// The digest of the state is recorded too, because a changed rule need not change an outcome. It
+/// is taken after every batch for as long as that costs little, so under load it may lag.
+final class OutcomeRecorder {
+  /// The system property with which an operator accepts differences.
+  static final String ACCEPT = "dengine.acceptReplay";
+
+  private static final System.Logger LOG = System.getLogger(FailureLog.class.getName());
+
+  /// Digests may take one part in so many of the time.
+  private static final long DIGEST_SHARE = 200;
+
+  private static final long MAX_DIGEST_BURST_NANOS = 100_000_000;
+
+  /// Views are also taken for other purposes than a snapshot.
+  private static final int RECENT_VIEWS = 4;
+
+  private static final int MAX_RELEASE_BYTES = 255;
+
+  private final StorageEngine storage;
+  private final Clock clock;
+  private final FailureLog log;
+  private final Supplier<OptionalLong> digests;
+  private final byte[] release;
+  private final TreeMap<Long, Long> sums = new TreeMap<>(Map.of(0L, 0L));
+  private long index;
+  private long term;
+  private long time;
+  private long sum;
+  private long digestIndex;
+  private long digest;
+
+  /// The sum when the digest was last taken.
+  private long digestedSum;
+
+  private long credit = MAX_DIGEST_BURST_NANOS;
+  private long creditedAt;
+  private boolean isChecking;
+
+  /// The stored record covers this index, so it is not replaced with one that covers less.
+  private long covered;
+
+  /// @param digests never throws
+  OutcomeRecorder(
+      StorageEngine storage,
+      Clock clock,
+      FailureLog log,
+      Supplier<OptionalLong> digests,
+      String release) {
+    this.storage = storage;
+    this.clock = clock;
+    this.log = log;
+    this.digests = digests;
+    byte[] bytes = release.getBytes(StandardCharsets.UTF_8);
+    this.release = Arrays.copyOf(bytes, Math.min(bytes.length, MAX_RELEASE_BYTES));
+    this.creditedAt = clock.nanoTime();
+  }
+
+  /// A batch has been applied.
+  ///
+  /// @param outcomes the sum of their hashes; 0 if none of the application's code has run
+  void applied(StateMachine.Batch batch, long outcomes) {
+    int last = batch.size() - 1;
+    index = batch.index(last);
+    term = batch.term(last);
+    time = batch.time(last);
+    sum += outcomes;
+    if (!isChecking && (takesDigest() || outcomes != 0)) {
+      store();
+    }
+  }
+
+  /// The state is still that after the last batch, and has not changed its version.
+  void idle() {
+    if (takesDigest()) {
+      store();
+    }
+  }
+
+  private boolean takesDigest() {
+    if (sum == digestedSum) {
+      return false;
+    }
+    long now = clock.nanoTime();
+    credit = Math.min(MAX_DIGEST_BURST_NANOS, credit + (now - creditedAt) / DIGEST_SHARE);
+    creditedAt = now;
+    if (credit <= 0) {
+      return false;
+    }
+    OptionalLong taken = digests.get();
+    credit -= clock.nanoTime() - now;
+    digestedSum = sum;
+    if (taken.isPresent()) {
+      digestIndex = index;
+      digest = taken.getAsLong();
+    }
+    return taken.isPresent();
+  }
+
+  /// The last applied entry.
+  long index() {
+    return index;
+  }
+
+  /// A snapshot may be taken of the current state.
+  void viewed() {
+    sums.put(index, sum);
+    long newest = newestSnapshot();
+    sums.headMap(newest).clear();
+    while (sums.size() > RECENT_VIEWS + 1) {
+      sums.remove(Objects.requireNonNull(sums.higherKey(sums.firstKey())));
+    }
+    if (term > 0) {
+      store();
+    }
+  }
+
+  /// The state is that of a snapshot, or the initial one.
+  void restored(long snapshotIndex) {
+    index = snapshotIndex;
+    term = 0;
+    sums.clear();
+    sums.put(index, sum);
+    digestIndex = 0;
+    digestedSum = sum;
+  }
+
+  private long newestSnapshot() {
+    return storage.snapshots().latest().map(it -> it.point().position().index()).orElse(0L);
+  }
+
+  /// Whether the application's code has run since the newest snapshot.
+  boolean isAheadOfSnapshot() {
+    return !Long.valueOf(sum).equals(sums.get(newestSnapshot()));
+  }
+
+  /// An outdated record is safe, so a full disk need not stop the node.
+  private void store() {
+    if (index < covered) {
+      return;
+    }
+    var record =
+        new OutcomeRecord(
+            index, term, time, sum, sums, digestIndex, digest, clock.wallMillis(), release);
+    try {
+      Thread.interrupted(); // a handler may have left the flag set, and that would close the file
+      storage.meta().setOutcomeRecord(record.encode(storage.meta().incarnation()));
+    } catch (StorageException failure) {
+      log.report("outcomes-not-stored", () -> "index=" + index, failure);
+    }
+  }
+
+  /// See [ApplicationCode#checkReplay].
+  ///
+  /// @throws StorageException.Inconsistent if the replay differs
+  /// @throws EngineStoppedException if the state machine fails
+  void check(ApplicationCode.Replay replay) {
+    long from = index;
+    OutcomeRecord stored =
+        storage
+            .meta()
+            .outcomeRecord()
+            .flatMap(bytes -> OutcomeRecord.decode(storage.meta().incarnation(), bytes))
+            .filter(it -> it.index() > from && replay.holds(it.index(), it.term(), it.time()))
+            .filter(it -> !Long.valueOf(it.sum()).equals(it.sums().get(from)))
+            .orElse(null);
+    if (stored == null) {
+      return;
+    }
+    String difference = difference(stored, replay);
+    if (difference == null) {
+      covered = stored.index();
+    } else if (isAccepted(stored)) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=replay-accepted index=%d detail=\"%s\"".formatted(stored.index(), difference));
+      var unused = takesDigest();
+      store();
+    } else {
+      throw new StorageException.Inconsistent(
+          ("replaying the log from index %d to %d gives %s than when this node first applied it, so"
+                  + " acknowledged data would change. %s Nothing was changed. If the release is"
+                  + " the same, its handlers are not deterministic. To keep the new result, start"
+                  + " Java with -D%s=%s")
+              .formatted(
+                  from + 1, stored.index(), difference, advice(stored), ACCEPT, stored.token()));
+    }
+  }
+
+  /// What differs; null if nothing does.
+  private @Nullable String difference(OutcomeRecord stored, ApplicationCode.Replay replay) {
+    Long storedBefore = stored.sums().get(index);
+    long before = sum;
+    boolean sameState = true;
+    isChecking = true;
+    try {
+      if (stored.digestIndex() > index) {
+        replay.upTo(stored.digestIndex());
+        sameState = digests.get().orElse(stored.digest()) == stored.digest();
+      }
+      replay.upTo(stored.index());
+    } catch (StorageException ofLog) {
+      throw ofLog;
+    } catch (RuntimeException | Error failure) {
+      throw new EngineStoppedException(
+          "the node cannot replay its log: %s. %s".formatted(failure.getMessage(), advice(stored)),
+          failure);
+    }
+    isChecking = false;
+    if (storedBefore != null && sum - before != stored.sum() - storedBefore) {
+      return "other results, exceptions, timers or events";
+    }
+    return sameState ? null : "another state";
+  }
+
+  private static boolean isAccepted(OutcomeRecord stored) {
+    return List.of(System.getProperty(ACCEPT, "").split("[, ]+")).contains(stored.token());
+  }
+
+  private static String advice(OutcomeRecord stored) {
+    return ("Run the release that ran here at %s (%s), and stop it gracefully before you upgrade"
+            + " again.")
+        .formatted(
+            Instant.ofEpochMilli(stored.wallMillis()).truncatedTo(ChronoUnit.SECONDS),
+            new String(stored.release(), StandardCharsets.UTF_8));
+  }
+}
