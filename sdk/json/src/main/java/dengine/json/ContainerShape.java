@@ -87,6 +87,13 @@ record ContainerShape(
   @Override
   public void write(Object value, JsonOutput out) throws IOException {
     check(value, out.visit, Long.MAX_VALUE);
+    if (dialect == Dialect.STATE
+        && !out.visit.isCopy
+        && !(keys instanceof ScalarShape && Containers.comparator(value) == null)) {
+      boolean isInitial =
+          factory == null && Containers.isSorted(value) && out.visit.isInitial.test(value);
+      Ordering.requireIntact(value, isInitial ? value : sample);
+    }
     writeUnchecked(value, out);
   }
 

@@ -3,8 +3,10 @@ package dengine.json;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -36,17 +38,29 @@ final class DescribedShapes {
   }
 
   private final TypeGraph graph;
+  private final boolean complete;
 
   /// Filled before anything is read, so the shapes may refer to each other.
   private final IdentityHashMap<TypeGraph.Type, Shape> shapes = new IdentityHashMap<>();
 
-  DescribedShapes(TypeGraph graph) {
+  /// @param complete see [TypeGraph#checkComplete]
+  DescribedShapes(TypeGraph graph, boolean complete) {
+    this.complete = complete;
     this.graph = graph;
     graph.types().forEach(type -> shapes.put(type, create(type)));
   }
 
-  Shape root() {
-    return Objects.requireNonNull(shapes.get(graph.root()));
+  Shape of(TypeGraph.Type type) {
+    return Objects.requireNonNull(shapes.get(type));
+  }
+
+  /// Reads an element of a list, or a value of a map.
+  private void readItem(TypeGraph.Type owner, Shape item, JsonInput in) throws IOException {
+    if (complete && graph.part(owner, TypeGraph.VALUE).kind() != TypeGraph.Kind.OPTIONAL) {
+      var unused = item.read(in);
+    } else {
+      var unused = in.value(item);
+    }
   }
 
   private Shape create(TypeGraph.Type type) {
@@ -102,7 +116,7 @@ final class DescribedShapes {
   private void readList(TypeGraph.Type type, JsonInput in) throws IOException {
     Shape element = required(type, TypeGraph.VALUE);
     for (boolean more = in.open('[', ']'); more; more = in.more(']')) {
-      var unused = in.value(element);
+      readItem(type, element, in);
     }
   }
 
@@ -113,28 +127,41 @@ final class DescribedShapes {
     if (keys instanceof ScalarShape scalar) {
       for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
         var unusedKey = scalar.parse(in.name(), in.dialect());
-        var unusedValue = in.value(values);
+        readItem(type, values, in);
       }
     } else {
       for (boolean more = in.open('[', ']'); more; more = in.more(']')) {
         ContainerShape.readPair(in, keys, values, items);
+        if (complete && items.contains(null)) {
+          throw new JsonException("the key and the value of an entry must not be null");
+        }
         items.clear();
       }
     }
   }
 
   private void readRecord(TypeGraph.Type type, JsonInput in) throws IOException {
+    Set<String> missing = new LinkedHashSet<>(complete ? type.parts().keySet() : Set.of());
+    missing.removeAll(type.optional());
     for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
       String name = in.name();
       Shape shape = part(type, name);
-      if (shape == null && !in.skipDefault()) {
-        throw new JsonException(type.name() + " has no field " + JsonException.quote(name));
+      if (shape == null && (complete || !in.skipDefault())) {
+        throw new JsonException(
+            "%s has no field %s, only %s"
+                .formatted(type.name(), JsonException.quote(name), type.parts().keySet()));
       }
       try {
-        var unused = shape == null ? null : in.value(shape);
+        if (shape != null && in.value(shape) != null) {
+          missing.remove(name);
+        }
       } catch (JsonException problem) {
         throw problem.in(type.name() + "." + name);
       }
+    }
+    if (!missing.isEmpty()) {
+      throw new JsonException("the field is required, and must not be null")
+          .in(type.name() + "." + missing.iterator().next());
     }
   }
 

@@ -57,10 +57,11 @@ final class HiddenSettings {
             actual == null
                 || actual instanceof Collection
                 || actual instanceof Map
+                || actual.getClass().isArray()
                 || actual instanceof Enum
                 || actual instanceof Record
                 || Scalars.of(actual.getClass()) != null;
-        if (comparable && !Objects.equals(actual, field.get(restored))) {
+        if (comparable && !Objects.deepEquals(actual, field.get(restored))) {
           throw new JsonException(
               "the field %s of this %s would not be restored; keep it next to the collection"
                   .formatted(field.getName(), value.getClass().getName()));

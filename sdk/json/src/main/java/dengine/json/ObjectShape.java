@@ -66,7 +66,7 @@ final class ObjectShape implements Shape {
   /// The shape of a whole state, whose collections are restored into those of `initial`.
   ObjectShape asRoot(Object initial) throws JsonException {
     ObjectShape root = new ObjectShape(type, access, new ArrayList<>(members), indexes, isValue);
-    Refills.ofState(root.members, access.get(initial));
+    Refills.ofState(root.members, Shapes.storedFields(type), access.get(initial));
     root.hasRefills = true;
     return root;
   }
@@ -109,7 +109,7 @@ final class ObjectShape implements Shape {
     out.close('}');
     if (isRecord && out.dialect() == Dialect.STATE && out.length() > ReadBack.MAX_CHARS) {
       if (out.length() - start > ReadBack.MAX_CHARS || out.references() > references) {
-        ReadBack.tryConstructor(access, type, values);
+        ReadBack.tryConstructor(access, type, members, values);
       }
     }
   }

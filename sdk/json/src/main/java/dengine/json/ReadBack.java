@@ -1,7 +1,10 @@
 package dengine.json;
 
+import java.io.IOException;
 import java.lang.reflect.Array;
 import java.lang.reflect.RecordComponent;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -43,18 +46,32 @@ final class ReadBack {
   /// Creates a record, and fails if its constructor changes what it was given.
   static Object create(Members access, List<ObjectShape.Member> members, @Nullable Object[] values)
       throws JsonException {
+    return create(access, members, values, values);
+  }
+
+  /// @param arguments stand in for the values
+  @SuppressWarnings("ReferenceEquality")
+  private static Object create(
+      Members access,
+      List<ObjectShape.Member> members,
+      @Nullable Object[] values,
+      @Nullable Object[] arguments)
+      throws JsonException {
     long[] given = new long[values.length];
     for (int i = 0; i < values.length; i++) {
       given[i] = hash(members.get(i).shape(), values[i]);
     }
-    Object created = access.create(values.clone());
+    Object created = access.create(arguments.clone());
     @Nullable Object[] kept = access.get(created);
     for (int i = 0; i < values.length; i++) {
       Shape shape = members.get(i).shape();
+      Object now = kept[i];
+      boolean isReadOnlyView =
+          now != null && now == arguments[i] && now != values[i] && Wrappers.isWrapper(now);
       boolean same =
           shape instanceof ScalarShape
-              ? Objects.equals(values[i], kept[i])
-              : given[i] == hash(shape, kept[i]);
+              ? Objects.equals(values[i], now)
+              : isReadOnlyView || given[i] == hash(shape, now);
       if (!same) {
         throw new JsonException("the constructor changes this value when a snapshot is restored")
             .in(members.get(i).location());
@@ -74,18 +91,20 @@ final class ReadBack {
   }
 
   /// Tries the constructor of a record on its own components, unless it could change them.
-  static void tryConstructor(Members access, Class<?> type, @Nullable Object[] values)
+  static void tryConstructor(
+      Members access, Class<?> type, List<ObjectShape.Member> members, @Nullable Object[] values)
       throws JsonException {
     RecordComponent[] components = type.getRecordComponents();
     @Nullable Object[] arguments = values.clone();
     for (int i = 0; i < values.length; i++) {
-      arguments[i] = values[i] == null ? null : readOnly(values[i], components[i].getType());
+      Object value = values[i];
+      arguments[i] = value == null ? null : readOnly(value, components[i].getType());
       if (isDropped(arguments[i])) {
         return;
       }
     }
     try {
-      var unused = access.create(arguments);
+      var unused = create(access, members, values, arguments);
     } catch (JsonException failure) {
       if (!(failure.getCause() instanceof UnsupportedOperationException)) {
         throw failure;
@@ -104,7 +123,7 @@ final class ReadBack {
     } else if (value instanceof Set<?> set) {
       view = Collections.unmodifiableSet(set);
     } else if (value instanceof List<?> list) {
-      view = Collections.unmodifiableList(list);
+      view = new ArrayList<>(list); // cheap, and a constructor may sort it
     } else if (value instanceof Collection<?> other) {
       view = Collections.unmodifiableCollection(other);
     } else if (declared.isArray()) {
@@ -144,13 +163,13 @@ final class ReadBack {
     }
 
     /// An element or an entry has been read.
-    static void added(@Nullable Items trial) {
+    static void added(@Nullable Items trial) throws IOException {
       if (trial != null) {
         trial.dropIfLarge();
       }
     }
 
-    private void dropIfLarge() {
+    private void dropIfLarge() throws IOException {
       dropping |=
           in.length() - start > MAX_CHARS
               || isDropped(items.get(items.size() - 1))
@@ -161,10 +180,18 @@ final class ReadBack {
       for (int i = 0; keys != null && i < items.size(); i += width) {
         Object key = items.get(i);
         if (key != null && !isDropped(key) && hasEquals(key)) {
-          hashes.add(hash(keys, key));
+          hashes.add(hashJson(keys, key));
         }
       }
       items.clear();
+    }
+
+    /// Unlike a digest, this tells null from zero.
+    private static long hashJson(Shape keys, Object key) throws IOException {
+      JsonOutput out = new JsonOutput(Dialect.STATE, null);
+      out.visit.isCopy = true;
+      out.value(keys, key);
+      return Digest.of(new String(out.toBytes(), StandardCharsets.UTF_8));
     }
 
     private static boolean hasEquals(Object key) {

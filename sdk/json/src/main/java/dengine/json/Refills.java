@@ -16,12 +16,14 @@ final class Refills {
   private Refills() {}
 
   /// Changes the members of a whole state. All its collections are restored in place.
-  static void ofState(List<ObjectShape.Member> members, @Nullable Object[] initial) {
+  static void ofState(
+      List<ObjectShape.Member> members, List<Field> fields, @Nullable Object[] initial) {
     Visit visit = new Visit(Dialect.STATE);
     for (int i = 0; i < initial.length; i++) {
       RefilledShape.View view = viewIn(initial, i, visit);
-      if (view != null || Containers.canRefill(initial[i])) {
-        refill(members, initial, i, view);
+      boolean isView = view != null && Modifier.isFinal(fields.get(i).getModifiers());
+      if (isView || Containers.canRefill(initial[i])) {
+        refill(members, initial, i, isView ? view : null);
       }
     }
   }

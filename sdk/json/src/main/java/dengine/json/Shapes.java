@@ -237,7 +237,12 @@ final class Shapes {
   }
 
   private boolean isSealedClass(Class<?> raw) {
-    return dialect == Dialect.STATE && raw.isSealed() && Modifier.isAbstract(raw.getModifiers());
+    return dialect == Dialect.STATE
+        && raw.isSealed()
+        && Modifier.isAbstract(raw.getModifiers())
+        && !Collection.class.isAssignableFrom(raw)
+        && !Map.class.isAssignableFrom(raw)
+        && !raw.getName().startsWith("java.");
   }
 
   Members members(Type type, List<Field> fields) {

@@ -4,10 +4,12 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Parameter;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +22,15 @@ import org.jspecify.annotations.Nullable;
 /// that. It passes the stored values once and neutral ones once, to find out whether a field
 /// depends on the arguments. Thread-safe.
 final class SkippedInitializers {
+  private enum Arguments {
+    /// Zeros and empty values.
+    NEUTRAL,
+    /// The stored values, except for objects that the constructor could change.
+    COPIES,
+    /// Those objects too, as a last resort.
+    STORED
+  }
+
   private final Class<?> type;
   private final List<Field> fields;
   private final Members access;
@@ -56,8 +67,11 @@ final class SkippedInitializers {
     }
     List<@Nullable Object[]> samples = new ArrayList<>();
     for (Constructor<?> constructor : constructors) {
-      sample(constructor, values, true, samples);
-      sample(constructor, values, false, samples);
+      sample(constructor, values, Arguments.COPIES, samples);
+      sample(constructor, values, Arguments.NEUTRAL, samples);
+    }
+    for (int i = 0; samples.isEmpty() && i < constructors.size(); i++) {
+      sample(constructors.get(i), values, Arguments.STORED, samples);
     }
     for (int i = 0; i < values.length; i++) {
       if (values[i] == Members.Mark.ABSENT) {
@@ -72,8 +86,7 @@ final class SkippedInitializers {
     for (@Nullable Object[] sample : samples) {
       hashes.add(new Digest(Dialect.STATE, Long.MAX_VALUE).field(member, sample[field]));
     }
-    boolean isEmpty = hashes.equals(Set.of(0L));
-    if (isEmpty || (hashes.size() == 1 && samples.size() > 1)) {
+    if (hashes.size() == 1) {
       return samples.get(0)[field];
     }
     throw new JsonException(
@@ -88,7 +101,7 @@ final class SkippedInitializers {
   private void sample(
       Constructor<?> constructor,
       @Nullable Object[] stored,
-      boolean usesStored,
+      Arguments kind,
       List<@Nullable Object[]> samples)
       throws JsonException {
     Parameter[] parameters = constructor.getParameters();
@@ -103,7 +116,7 @@ final class SkippedInitializers {
       if (value == Members.Mark.ABSENT && masks > 0) {
         absent[i / Integer.SIZE] |= 1 << (i % Integer.SIZE);
       }
-      arguments[i] = argument(parameters[i].getType(), value, usesStored);
+      arguments[i] = argument(parameters[i].getType(), value, kind);
     }
     for (int i = 0; i < masks; i++) {
       arguments[count + i] = absent[i];
@@ -127,20 +140,23 @@ final class SkippedInitializers {
     return -1;
   }
 
-  /// Never passes a part of the state that the constructor could change.
-  private static @Nullable Object argument(
-      Class<?> type, @Nullable Object stored, boolean usesStored) {
+  private static @Nullable Object argument(Class<?> type, @Nullable Object stored, Arguments kind) {
+    boolean isNeutral = kind == Arguments.NEUTRAL;
     ScalarShape scalar = Scalars.of(type);
     Object zero = scalar == null ? null : scalar.zero();
     if (stored == Members.Mark.ABSENT || stored == null) {
-      return type.isPrimitive() || (stored != null && !usesStored) ? zero : null;
+      return type.isPrimitive() ? zero : null;
     }
     if (scalar != null || type.isEnum() || type.isRecord() || DataClass.is(type)) {
-      return usesStored || zero == null ? stored : zero;
+      return isNeutral && zero != null ? zero : stored;
     }
-    return Stream.of(new ArrayList<>(), new LinkedHashSet<>(), new LinkedHashMap<>())
-        .filter(type::isInstance)
-        .findFirst()
-        .orElse(null);
+    Object copy = null;
+    if (stored instanceof Map<?, ?> map) {
+      copy = new LinkedHashMap<>(isNeutral ? Map.of() : map);
+    } else if (stored instanceof Collection<?> all) {
+      Collection<?> elements = isNeutral ? List.of() : all;
+      copy = stored instanceof Set ? new LinkedHashSet<>(elements) : new ArrayList<>(elements);
+    }
+    return type.isInstance(copy) ? copy : kind == Arguments.STORED ? stored : null;
   }
 }

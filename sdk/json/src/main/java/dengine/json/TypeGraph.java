@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /// Describes the JSON that a [Json] reads and writes, for a process that does not have its classes.
 /// Nodes of different releases exchange it, so its own JSON must stay readable.
@@ -18,6 +19,7 @@ public record TypeGraph(boolean strict, List<Type> types) {
   /// The name of the keys of a map.
   public static final String KEY = "key";
 
+  private static final int MAX_NAME_DEPTH = 4;
   private static final Json<TypeGraph> FORMAT = Json.variants(TypeGraph.class);
 
   /// What kind of value a type has.
@@ -37,8 +39,13 @@ public record TypeGraph(boolean strict, List<Type> types) {
   /// @param name the simple name of its class
   /// @param parts the types of its components or variants; for an enum, its constants
   /// @param aliases further names that are accepted, but never written
+  /// @param optional the components that are declared as optional or nullable
   public record Type(
-      Kind kind, String name, Map<String, Integer> parts, Map<String, Integer> aliases) {}
+      Kind kind,
+      String name,
+      Map<String, Integer> parts,
+      Map<String, Integer> aliases,
+      Set<String> optional) {}
 
   /// The type of the whole value.
   public Type root() {
@@ -49,6 +56,25 @@ public record TypeGraph(boolean strict, List<Type> types) {
   public Type part(Type owner, String name) {
     Integer index = owner.parts.getOrDefault(name, owner.aliases.get(name));
     return types.get(Objects.requireNonNull(index, name));
+  }
+
+  /// A type as Java would declare it, such as `List<String>`.
+  public String nameOf(Type type) {
+    return nameOf(type, 0);
+  }
+
+  /// An application's collection may contain itself.
+  private String nameOf(Type type, int depth) {
+    if (depth > MAX_NAME_DEPTH || !type.parts.containsKey(VALUE)) {
+      return type.name;
+    }
+    String value = nameOf(part(type, VALUE), depth + 1);
+    return switch (type.kind) {
+      case LIST -> "List<" + value + ">";
+      case OPTIONAL -> "Optional<" + value + ">";
+      case MAP -> "Map<" + nameOf(part(type, KEY), depth + 1) + ", " + value + ">";
+      default -> type.name;
+    };
   }
 
   /// Converts the description to bytes.
@@ -68,6 +94,7 @@ public record TypeGraph(boolean strict, List<Type> types) {
       for (Type type : graph.types) {
         Objects.requireNonNull(type.kind);
         Objects.requireNonNull(type.name);
+        Objects.requireNonNull(type.optional);
         type.parts.keySet().forEach(name -> Objects.requireNonNull(graph.part(type, name)));
         type.aliases.keySet().forEach(name -> Objects.requireNonNull(graph.part(type, name)));
       }
@@ -81,11 +108,20 @@ public record TypeGraph(boolean strict, List<Type> types) {
   ///
   /// @throws IllegalArgumentException if this release does not know one of the types
   public Check check() {
-    Shape shape = new DescribedShapes(this).root();
+    return check(new DescribedShapes(this, false).of(root()));
+  }
+
+  /// Returns a stricter check for one of the types, for JSON that was written by hand. Nothing may
+  /// be unknown, and nothing may be absent or null unless it is optional.
+  public Check checkComplete(Type type) {
+    return check(new DescribedShapes(this, true).of(type));
+  }
+
+  private Check check(Shape shape) {
     Dialect dialect = strict ? Dialect.RELEASED : Dialect.MESSAGE;
     return (utf8, from) -> {
       JsonInput in = JsonInput.of(dialect, utf8, from);
-      var unused = in.value(shape);
+      var unused = shape.read(in);
       in.end();
     };
   }

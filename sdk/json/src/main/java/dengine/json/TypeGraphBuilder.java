@@ -6,7 +6,9 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// Describes shapes as a [TypeGraph]. Used once.
@@ -34,7 +36,11 @@ final class TypeGraphBuilder {
     Class<?> owner = shapes.classOf(shape);
     var type =
         new TypeGraph.Type(
-            kindOf(shape, owner), owner.getSimpleName(), new LinkedHashMap<>(), new TreeMap<>());
+            kindOf(shape, owner),
+            owner.getSimpleName(),
+            new LinkedHashMap<>(),
+            new TreeMap<>(),
+            new TreeSet<>());
     positions.put(shape, position);
     types.add(type);
     addParts(shape, owner, type);
@@ -75,7 +81,24 @@ final class TypeGraphBuilder {
       variants.variants().forEach(variant -> parts.put(variant.name(), add(variant.shape())));
     } else if (shape instanceof ObjectShape object) {
       object.members().forEach(member -> parts.put(member.name(), add(member.shape())));
+      addOptional(object, owner, type.optional());
       object.aliases().forEach((name, member) -> type.aliases().put(name, add(member.shape())));
+    }
+  }
+
+  /// Kotlin's annotations are not visible at run time, but its constructors reject a null.
+  private static void addOptional(ObjectShape object, Class<?> owner, Set<String> optional) {
+    List<Field> fields = Shapes.storedFields(owner);
+    for (int i = 0; i < fields.size(); i++) {
+      Field field = fields.get(i);
+      ObjectShape.Member member = object.members().get(i);
+      boolean isNullable =
+          Stream.of(field.getAnnotations(), field.getAnnotatedType().getAnnotations())
+              .flatMap(Stream::of)
+              .anyMatch(it -> it.annotationType().getSimpleName().equals("Nullable"));
+      if (isNullable || !owner.isRecord() || member.shape() instanceof OptionalShape) {
+        optional.add(member.name());
+      }
     }
   }
 

@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.time.DayOfWeek;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +21,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
@@ -113,6 +116,10 @@ final class ExactRestoreTest {
     final Map<String, Queue<String>> queues = new TreeMap<>();
     final Map<String, Map<String, String>> maps = new TreeMap<>();
     final Counted counted = new Counted();
+    final EnumSet<DayOfWeek> days = EnumSet.noneOf(DayOfWeek.class);
+    final Map<String, Integer> ranks = new TreeMap<>();
+    final Set<String> ranked = new TreeSet<>(Comparator.comparing(ranks::get));
+    Set<String> sorted = new TreeSet<>(Comparator.comparing(String::length));
     Queue<String> replaced = new ArrayBlockingQueue<>(2);
   }
 
@@ -151,6 +158,22 @@ final class ExactRestoreTest {
 
     assertThatThrownBy(() -> saved(json, state)).hasMessageContainingAll("Loose." + field, problem);
     assertThatThrownBy(() -> json.digest(state, 100)).hasMessageContaining("Loose." + field);
+  }
+
+  @Test
+  void aSortedSetMustStillBeInTheOrderThatARestoreWouldGiveIt() {
+    JsonState<Loose> json = new JsonState<>(Loose::new);
+    Loose changed = json.create();
+    changed.ranks.putAll(Map.of("a", 1, "b", 2));
+    changed.ranked.addAll(changed.ranks.keySet());
+    changed.ranks.put("b", 1);
+    Loose replaced = json.create();
+    replaced.sorted = new TreeSet<>(Comparator.comparing(String::trim));
+    replaced.sorted.addAll(List.of("aa", "b"));
+
+    assertThatThrownBy(() -> saved(json, changed)).hasMessageContainingAll("Loose.ranked", "order");
+    assertThatThrownBy(() -> saved(json, replaced))
+        .hasMessageContainingAll("Loose.sorted", "comparator");
   }
 
   @Test
