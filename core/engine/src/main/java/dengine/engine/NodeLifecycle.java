@@ -219,10 +219,17 @@ final class NodeLifecycle {
       if (usesClusterTime) {
         steps = steps.thenAwait(loop.replicas()::hasRecordedTime, electionTimeout);
       }
-      release(
-          loop,
-          steps.thenAwait(() -> hasTransferred(loop), electionTimeout),
-          new NodeException.Stopped("the node was closed", null));
+      steps = steps.thenAwait(() -> hasTransferred(loop), electionTimeout);
+      if (!ApplicationCode.of(parts.stateMachine()).equals(ApplicationCode.NONE)) {
+        // Another node may have acknowledged what this one has only stored so far.
+        long[] stored = {-1};
+        steps =
+            steps
+                .then(() -> stored[0] = loop.lastIndex())
+                .thenAwait(
+                    () -> loop.components().applier().applied() >= stored[0], electionTimeout);
+      }
+      release(loop, steps, new NodeException.Stopped("the node was closed", null));
     }
   }
 
@@ -274,7 +281,7 @@ final class NodeLifecycle {
             .then(components.applier()::close)
             .then(components.transport()::close)
             .then(components.ticker()::close)
-            .thenAwait(() -> hasStartedSnapshot(components), parts.options().closeTimeout())
+            .thenAwait(() -> hasStartedSnapshot(loop), parts.options().closeTimeout())
             .thenAwait(() -> lastSnapshot.isDone(), SNAPSHOT_TIMEOUT)
             .then(components.writer()::close)
             .then(components.reader()::close)
@@ -297,11 +304,15 @@ final class NodeLifecycle {
 
   /// Starts a snapshot after the last batch, so that the next release of the application has no
   /// commands to replay. Returns false if the state machine is still busy.
-  private boolean hasStartedSnapshot(EventLoop.Components components) {
+  private boolean hasStartedSnapshot(EventLoop loop) {
+    EventLoop.Components components = loop.components();
     ApplicationCode application = ApplicationCode.of(parts.stateMachine());
     SnapshotPolicy policy = parts.options().snapshots().policy();
     boolean hasSnapshots = policy.isDue(Long.MAX_VALUE - 1, Long.MAX_VALUE - 1, Long.MAX_VALUE - 1);
-    if (cause != null || !hasSnapshots || application.equals(ApplicationCode.NONE)) {
+    // The previous release may not be able to read this one's snapshot, and may still return.
+    int version = components.membership().committed().membership().version().stateMachine();
+    boolean mayRollBack = parts.stateMachine().newestVersion() > version;
+    if (cause != null || !hasSnapshots || mayRollBack || application.equals(ApplicationCode.NONE)) {
       return true;
     }
     if (!components.applier().isIdle()) {

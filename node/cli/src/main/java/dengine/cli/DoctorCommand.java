@@ -155,6 +155,9 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
             .forEach(text -> findings.add(new Finding("security", Finding.Verdict.WARNING, text)));
         known.replicas().ifPresent(view -> findings.addAll(ofReplicas(member.id(), view)));
         known.backup().ifPresent(backup -> findings.add(ofBackup(backup)));
+        known
+            .serviceProblems()
+            .forEach(text -> findings.add(new Finding("service", Finding.Verdict.WARNING, text)));
         known.configWarnings().forEach(warning -> findings.add(ofSetting(warning)));
       }
     }

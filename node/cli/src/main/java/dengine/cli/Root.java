@@ -25,6 +25,7 @@ import dengine.cli.security.AuthCommand;
 import dengine.cli.security.CertCommand;
 import dengine.cli.security.RoleCommand;
 import dengine.cli.security.UserCommand;
+import dengine.cli.service.ServiceCommand;
 import dengine.cli.storage.LogCommand;
 import dengine.cli.storage.RecoverCommand;
 import dengine.cli.storage.SnapshotCommand;
@@ -63,6 +64,7 @@ final class Root {
           CompactCommand.class,
           LockCommand.class,
           ElectCommand.class,
+          ServiceCommand.class,
           StatusCommand.class,
           LifecycleCommand.class,
           TopCommand.class,

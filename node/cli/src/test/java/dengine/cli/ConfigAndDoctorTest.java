@@ -183,7 +183,8 @@ final class ConfigAndDoctorTest {
             Optional.empty(),
             "",
             List.of(),
-            Optional.empty());
+            Optional.empty(),
+            List.of());
     shell.reports.add(
         new NodeReport.Reachable(
             "h:1",

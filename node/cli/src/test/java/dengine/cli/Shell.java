@@ -14,6 +14,7 @@ import dengine.cli.context.Connector;
 import dengine.cli.context.Connector.AdminConnection;
 import dengine.cli.context.NodeReport;
 import dengine.cli.context.SecurityOptions;
+import dengine.client.ReplicaClient;
 import dengine.fixtures.fake.FakeAdmin;
 import dengine.fixtures.fake.FakeLifecycle;
 import dengine.fixtures.fake.FakeStore;
@@ -121,6 +122,16 @@ public final class Shell implements Connector {
   public Client connectUnary(List<String> where, Duration longest) {
     unary = true;
     return connect(where, longest);
+  }
+
+  @Override
+  public ReplicaClient<String> service(List<String> where, String name, Duration longest) {
+    throw new UnsupportedOperationException("services are tested on real nodes");
+  }
+
+  @Override
+  public ServiceTools serviceTools(String address, Duration longest) {
+    throw new UnsupportedOperationException("services are tested on real nodes");
   }
 
   @Override

@@ -18,6 +18,7 @@ import dengine.kv.request.RequestService;
 import dengine.kv.watch.WatchActivity;
 import dengine.kv.watch.Watches;
 import dengine.machine.Service;
+import dengine.machine.service.ServiceTypes;
 import dengine.machine.session.MachineName;
 import dengine.operations.Operations;
 import dengine.operations.console.StoreAccess;
@@ -105,6 +106,11 @@ public final class EmbeddedEngine extends EmbeddedNode {
   Optional<StoreAccess> keys() {
     CallerAware users = client(host().shutdown()::close);
     return Optional.of(new StoreAccess(service, store(), users, config().deadline()));
+  }
+
+  @Override
+  List<ServiceTypes<?, ?>> serviceTypes() {
+    return tables().all().stream().<ServiceTypes<?, ?>>map(TableService::types).toList();
   }
 
   @Override

@@ -7,6 +7,7 @@ import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeStatus;
 import dengine.grpc.service.RemoteService;
+import dengine.machine.service.ServiceTypes;
 import dengine.operations.ShutdownHook;
 import dengine.operations.console.StoreAccess;
 import dengine.operations.http.HttpEndpoints;
@@ -44,6 +45,11 @@ public abstract class EmbeddedNode implements AutoCloseable {
 
   /// Like [#keys], for its services.
   List<RemoteService> remoteCallers() {
+    return List.of();
+  }
+
+  /// The types of those services.
+  List<ServiceTypes<?, ?>> serviceTypes() {
     return List.of();
   }
 

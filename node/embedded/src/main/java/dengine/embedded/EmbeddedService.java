@@ -9,6 +9,7 @@ import dengine.api.service.Subscription;
 import dengine.kv.request.Delivery;
 import dengine.machine.service.LocalResults;
 import dengine.machine.service.Outcome;
+import dengine.machine.service.Sender;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceTypes;
 import dengine.tables.TableService;
@@ -69,7 +70,8 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
 
   @Override
   public <R extends @Nullable Object> R submit(Command<R> command, Duration deadline) {
-    Outcome outcome = await(() -> service.submit(command, Replica.checked(deadline)), true);
+    Outcome outcome =
+        await(() -> service.submit(command, Sender.ANONYMOUS, Replica.checked(deadline)), true);
     return LocalResults.resultOf(service.types(), command, outcome);
   }
 
@@ -82,21 +84,36 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
   public <R extends @Nullable Object> CompletableFuture<R> submitAsync(
       Command<R> command, Duration deadline) {
     ServiceTypes<S, E> types = service.types();
-    return LocalCalls.map(
-        asCallback(service.submit(command, Replica.checked(deadline))),
+    return Futures.map(
+        asCallback(service.submit(command, Sender.ANONYMOUS, Replica.checked(deadline))),
         outcome -> LocalResults.<R>resultOf(types, command, outcome));
   }
 
   @Override
+  public <R extends @Nullable Object> R submitOnce(String key, Command<R> command) {
+    Outcome outcome = await(() -> service.submit(command, Sender.withKey(key), deadline()), true);
+    return LocalResults.resultOf(service.types(), command, outcome);
+  }
+
+  @Override
+  public <R extends @Nullable Object> CompletableFuture<R> submitOnceAsync(
+      String key, Command<R> command) {
+    CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+    Futures.pass(
+        outcome, () -> asCallback(service.submit(command, Sender.withKey(key), deadline())));
+    ServiceTypes<S, E> types = service.types();
+    return Futures.map(outcome, ended -> LocalResults.<R>resultOf(types, command, ended));
+  }
+
+  @Override
   public <R extends @Nullable Object> R query(Query<R> query, ReadPolicy policy) {
-    return LocalResults.valueOf(
-        await(() -> service.query(query, false, policy, deadline()), false));
+    return LocalResults.valueOf(await(() -> service.query(query, null, policy, deadline()), false));
   }
 
   @Override
   public <R extends @Nullable Object> CompletableFuture<R> queryAsync(Query<R> query) {
-    return LocalCalls.map(
-        asCallback(service.query(query, false, ReadPolicy.LINEARIZABLE, deadline())),
+    return Futures.map(
+        asCallback(service.query(query, null, ReadPolicy.LINEARIZABLE, deadline())),
         LocalResults::<R>valueOf);
   }
 

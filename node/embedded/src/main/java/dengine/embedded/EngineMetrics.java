@@ -58,10 +58,10 @@ public final class EngineMetrics implements MeterBinder {
     if (node instanceof EmbeddedEngine engine) {
       StoreMeters.bind(meters.of(EmbeddedEngine.class::cast));
       ServiceMeters.bindTables(meters.of(EmbeddedEngine.class::cast), engine.tables().all());
-    } else if (node instanceof ServiceReplica) {
+    } else if (node instanceof ServiceReplica<?, ?> replica) {
       Meters<RunningService<?, ?>> service = meters.of(n -> ((ServiceReplica<?, ?>) n).service());
       bindCommands(service.of(RunningService::replica));
-      ServiceMeters.bind(service.of(running -> running));
+      ServiceMeters.bind(service.of(running -> running), replica.service().activity());
     } else {
       bindCommands(meters.of(n -> (Replica<?, ?, ?>) n));
     }

@@ -38,6 +38,31 @@ final class Futures {
     return result;
   }
 
+  /// Like `thenApply`.
+  static <T, R extends @Nullable Object> CompletableFuture<R> map(
+      CompletableFuture<T> from, Function<T, R> convert) {
+    CompletableFuture<R> result = new CompletableFuture<>();
+    map(from, result, convert);
+    return result;
+  }
+
+  /// Like `thenApply`, into a future that exists already.
+  static <T, R extends @Nullable Object> void map(
+      CompletableFuture<T> from, CompletableFuture<R> to, Function<T, R> convert) {
+    var unused =
+        from.whenComplete(
+            (value, failure) -> {
+              try {
+                var ignored =
+                    failure == null
+                        ? to.complete(convert.apply(value))
+                        : to.completeExceptionally(failure);
+              } catch (RuntimeException thrown) {
+                to.completeExceptionally(thrown);
+              }
+            });
+  }
+
   /// Keeps the caller's callbacks off the event loop and the state machine.
   static <T> CompletableFuture<T> deliver(
       CompletableFuture<T> result, Node node, Delivery delivery) {

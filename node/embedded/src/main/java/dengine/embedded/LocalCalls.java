@@ -8,32 +8,11 @@ import dengine.machine.service.EventCursor;
 import dengine.machine.service.ServiceTypes;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Connects a caller in this process to the futures and events of a service of either kind.
 final class LocalCalls {
 
   private LocalCalls() {}
-
-  /// Like `thenApply`, but does not wrap a failure.
-  static <T, R extends @Nullable Object> CompletableFuture<R> map(
-      CompletableFuture<T> outcome, Function<T, R> convert) {
-    CompletableFuture<R> result = new CompletableFuture<>();
-    var unused =
-        outcome.whenComplete(
-            (ended, failure) -> {
-              try {
-                var ignored =
-                    failure == null
-                        ? result.complete(convert.apply(ended))
-                        : result.completeExceptionally(failure);
-              } catch (RuntimeException thrown) {
-                result.completeExceptionally(thrown);
-              }
-            });
-    return result;
-  }
 
   /// Waits for a future that has a deadline of its own, and throws its failure unwrapped.
   ///

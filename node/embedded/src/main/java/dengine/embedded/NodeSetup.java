@@ -215,6 +215,7 @@ final class NodeSetup {
             started.lifecycle(),
             started.keys(),
             started.remoteCallers(),
+            started.serviceTypes(),
             Optional.ofNullable(port).map(NodePort::grpc),
             ServerSettings.serviceOptions(running),
             port != null && fromSettings ? ServerSettings.members(running) : List.of(),

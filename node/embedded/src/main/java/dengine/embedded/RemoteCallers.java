@@ -10,11 +10,14 @@ import dengine.api.ReadPolicy;
 import dengine.engine.Node;
 import dengine.engine.spi.Execution;
 import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ServiceInspector;
 import dengine.machine.service.Outcome;
+import dengine.machine.service.Sender;
 import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.session.CallerTable;
 import dengine.proto.v1.EventSource;
 import dengine.raft.Ticket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -24,8 +27,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the remote callers of a service. Thread-safe.
@@ -51,17 +54,23 @@ final class RemoteCallers implements RemoteService {
   private final Map<Long, Retryable> pending = new ConcurrentSkipListMap<>();
 
   private final AtomicLong lastId = new AtomicLong();
+  private final AtomicBoolean isOpen = new AtomicBoolean();
+  private final ServiceInspector inspector;
 
   RemoteCallers(ServiceEndpoint<?, ?> service, NodeHost host, Execution execution) {
     this.service = service;
     this.node = host.node();
     this.cluster = host.cluster();
     this.execution = execution;
+    this.inspector = new Inspector(service);
     this.fetches = new EventFetches(service.worker(), node, MAX_SUBSCRIBERS);
   }
 
   @Override
   public void open() {
+    if (isOpen.getAndSet(true)) {
+      return;
+    }
     var worker = execution.worker("dengine-" + node.id() + "-callers", node.clock(), this::check);
     worker.start();
     node.beforeTermination(worker::close);
@@ -90,6 +99,11 @@ final class RemoteCallers implements RemoteService {
 
   private ClusterUnavailableException unavailable(String why) {
     return new ClusterUnavailableException("node " + node.id() + " " + why + "; use another node");
+  }
+
+  @Override
+  public ServiceInspector inspector() {
+    return inspector;
   }
 
   @Override
@@ -124,37 +138,46 @@ final class RemoteCallers implements RemoteService {
 
   @Override
   public CompletableFuture<Response> submit(
-      byte[] json, @Nullable Ticket ticket, Duration deadline) {
+      byte[] json, @Nullable Ticket ticket, String user, String key, Duration deadline) {
     CompletableFuture<Response> result = new CompletableFuture<>();
     start(
         json,
         result,
         () -> {
           Object command = service.types().parseCommand(json);
-          CallerTable.Ticket checked = ticket == null ? null : checked(ticket);
+          Sender sender = new Sender(user, key);
+          CallerTable.Ticket checked = ticket == null ? null : checked(ticket, sender);
           requireLeader();
           if (checked != null) {
             giveUpWithoutLeader(new Retryable(result, false));
           }
-          pass(
-              service.submitRemote(command, json, checked, deadline),
+          Futures.map(
+              service.submitRemote(command, json, checked, sender, deadline),
               result,
               end -> respond(command, end));
         });
     return result;
   }
 
-  private static CallerTable.Ticket checked(Ticket ticket) {
+  /// A user who sends another's ticket must not get that one's stored result.
+  private static CallerTable.Ticket checked(Ticket ticket, Sender sender) {
+    long caller =
+        sender.user().isEmpty()
+            ? ticket.caller()
+            : sender
+                .scoped(ByteBuffer.allocate(Long.BYTES).putLong(ticket.caller()).array())
+                .getLong();
     try {
       return new CallerTable.Ticket(
-          ticket.caller(), ticket.number(), ticket.oldestPending(), ticket.since());
+          caller, ticket.number(), ticket.oldestPending(), ticket.since());
     } catch (IllegalArgumentException invalid) {
       throw new InvalidRequestException("the ticket is invalid: " + invalid.getMessage());
     }
   }
 
   @Override
-  public CompletableFuture<Response> query(byte[] json, ReadPolicy policy, Duration deadline) {
+  public CompletableFuture<Response> query(
+      byte[] json, String user, ReadPolicy policy, Duration deadline) {
     CompletableFuture<Response> result = new CompletableFuture<>();
     start(
         json,
@@ -167,7 +190,8 @@ final class RemoteCallers implements RemoteService {
             requireLeader();
             giveUpWithoutLeader(new Retryable(result, true));
           }
-          pass(service.query(query, true, policy, deadline), result, end -> response(end, true));
+          Futures.map(
+              service.query(query, user, policy, deadline), result, end -> response(end, true));
         });
     return result;
   }
@@ -200,23 +224,6 @@ final class RemoteCallers implements RemoteService {
     var unused = call.result.whenComplete((response, failure) -> pending.remove(id));
   }
 
-  /// Like `thenApply`, but does not wrap a failure.
-  private static <T, R> void pass(
-      CompletableFuture<T> from, CompletableFuture<R> to, Function<T, R> convert) {
-    var unused =
-        from.whenComplete(
-            (value, failure) -> {
-              try {
-                var ignored =
-                    failure == null
-                        ? to.complete(convert.apply(value))
-                        : to.completeExceptionally(failure);
-              } catch (RuntimeException bug) {
-                to.completeExceptionally(bug);
-              }
-            });
-  }
-
   /// The machine encodes a result only if it has to keep it for a ticket.
   private Response respond(Object command, Outcome outcome) {
     return response(service.types().forRemoteCaller(command, false, outcome), false);
@@ -234,6 +241,7 @@ final class RemoteCallers implements RemoteService {
       case Outcome.Expired(long at) ->
           new Response(Kind.EXPIRED, "", isRead, Math.max(index, at), leader);
       case Outcome.Forgotten() -> new Response(Kind.FORGOTTEN, "", isRead, index, leader);
+      case Outcome.KeyReused reused -> throw reused.toException();
       case Outcome.Value unused -> throw new IllegalStateException("the result is not encoded");
     };
   }
@@ -252,7 +260,7 @@ final class RemoteCallers implements RemoteService {
     }
     CompletableFuture<Events> result = new CompletableFuture<>();
     EventSource here = fetches.here();
-    pass(service.lastEvent(deadline), result, last -> new Events(last, List.of(), here));
+    Futures.map(service.lastEvent(deadline), result, last -> new Events(last, List.of(), here));
     return result;
   }
 

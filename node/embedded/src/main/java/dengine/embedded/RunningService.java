@@ -5,6 +5,9 @@ import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
 import dengine.engine.spi.Clock;
 import dengine.machine.service.Outcome;
+import dengine.machine.service.Page;
+import dengine.machine.service.PendingTimer;
+import dengine.machine.service.Sender;
 import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMachine;
@@ -13,6 +16,7 @@ import dengine.machine.service.ServiceTypes;
 import dengine.machine.service.ServiceWorker;
 import dengine.machine.session.CallerTable;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -27,21 +31,24 @@ record RunningService<S, E>(
     ServiceWorker worker)
     implements ServiceEndpoint<S, E> {
 
-  /// @throws RejectedException if the service does not know the command, or is full
-  private void check(Object command) {
-    types.requireCommand(Objects.requireNonNull(command, "command"));
-    activity.requireSpace(command);
-  }
-
   /// Submits a local caller's command, and waits for its outcome.
   Outcome submitAndWait(Object command, Duration deadline) {
-    check(command);
-    OptionalLong time = worker.timeOfDay();
-    if (time.isPresent()) {
-      return replica.submit(new ServiceEntry.Call(time.getAsLong(), null, command), deadline);
+    types.requireCommand(Objects.requireNonNull(command, "command"));
+    long start = System.nanoTime();
+    Outcome outcome = null;
+    try {
+      activity.requireSpace(command);
+      OptionalLong time = worker.timeOfDay();
+      if (time.isPresent()) {
+        outcome = replica.submit(new ServiceEntry.Call(time.getAsLong(), null, command), deadline);
+      } else {
+        replica.requireMayBlock();
+        outcome = LocalCalls.await(submitWhenTimeIsKnown(command, null, deadline), true);
+      }
+      return outcome;
+    } finally {
+      activity.statsOf(command).ended(start, outcome);
     }
-    replica.requireMayBlock();
-    return LocalCalls.await(submitWhenTimeIsKnown(command, null, deadline), true);
   }
 
   /// Submits a command without blocking or throwing.
@@ -50,7 +57,17 @@ record RunningService<S, E>(
   CompletableFuture<Outcome> submit(
       Object command, CallerTable.@Nullable Ticket ticket, Duration deadline) {
     try {
-      check(command);
+      types.requireCommand(Objects.requireNonNull(command, "command"));
+    } catch (InvalidRequestException unknown) {
+      return CompletableFuture.failedFuture(unknown);
+    }
+    return activity.statsOf(command).track(System.nanoTime(), send(command, ticket, deadline));
+  }
+
+  private CompletableFuture<Outcome> send(
+      Object command, CallerTable.@Nullable Ticket ticket, Duration deadline) {
+    try {
+      activity.requireSpace(command);
       OptionalLong time = worker.timeOfDay();
       return time.isPresent()
           ? replica.submitAsync(new ServiceEntry.Call(time.getAsLong(), ticket, command), deadline)
@@ -84,22 +101,44 @@ record RunningService<S, E>(
                 "the time of day can only be reset once all members run release 0.5.0 or later");
           }
           var reset = replica.submitAsync(new ServiceEntry.ResetTime(time), deadline);
-          return LocalCalls.map(reset, done -> time);
+          return Futures.map(reset, done -> time);
         });
   }
 
   @Override
   public CompletableFuture<Outcome> submitRemote(
-      Object command, byte[] json, CallerTable.@Nullable Ticket ticket, Duration deadline) {
-    return submit(command, ticket, deadline);
+      Object command,
+      byte[] json,
+      CallerTable.@Nullable Ticket ticket,
+      Sender sender,
+      Duration deadline) {
+    return sender.key().isEmpty()
+        ? submit(command, ticket, deadline)
+        : CompletableFuture.failedFuture(
+            new InvalidRequestException("only a service with tables supports idempotency keys"));
+  }
+
+  @Override
+  public CompletableFuture<Outcome> submitOwn(ServiceEntry entry, Duration deadline) {
+    return replica.submitAsync(entry, deadline);
+  }
+
+  @Override
+  public CompletableFuture<Page<PendingTimer>> timers(
+      Page.Request page, boolean onlyFailed, Duration deadline) {
+    return replica.readAsync(
+        machine -> onlyFailed ? new Page<>(List.of(), null) : machine.timers(page),
+        ReadPolicy.LINEARIZABLE,
+        deadline);
   }
 
   @Override
   public CompletableFuture<Outcome> query(
-      Object query, boolean remote, ReadPolicy policy, Duration deadline) {
+      Object query, @Nullable String remoteUser, ReadPolicy policy, Duration deadline) {
     try {
       types.requireQuery(Objects.requireNonNull(query, "query"));
-      return replica.readAsync(machine -> machine.query(query, remote), policy, deadline);
+      return replica.readAsync(
+          machine -> machine.query(query, remoteUser != null), policy, deadline);
     } catch (RejectedException rejected) {
       return CompletableFuture.failedFuture(rejected);
     }

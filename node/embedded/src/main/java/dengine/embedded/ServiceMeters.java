@@ -1,13 +1,19 @@
 package dengine.embedded;
 
+import dengine.machine.service.CommandStats;
 import dengine.machine.service.ServiceEndpoint;
+import dengine.machine.service.ServiceHealth;
 import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceSummary;
 import dengine.tables.TableService;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /// The meters of a service's timers, events and remote callers.
 final class ServiceMeters {
+  private static final String SECONDS = "seconds";
+
   private ServiceMeters() {}
 
   /// The meters of a transactional service have its name as a tag.
@@ -18,7 +24,7 @@ final class ServiceMeters {
           engine
               .tagged("service", services.get(i).types().name())
               .of(running -> running.tables().all().get(index));
-      bind(service.of(running -> running));
+      bind(service.of(running -> running), services.get(i).activity());
       service.gauge(
           "dengine.service.timers.failed",
           "pending timers that have failed, and are being retried",
@@ -30,7 +36,68 @@ final class ServiceMeters {
     }
   }
 
-  static void bind(Meters<ServiceEndpoint<?, ?>> service) {
+  private static void bindCommands(Meters<ServiceMonitor> activity, ServiceMonitor monitor) {
+    monitor
+        .commands()
+        .forEach(
+            (type, stats) -> {
+              Meters<CommandStats> command =
+                  activity
+                      .tagged("command", type.getSimpleName())
+                      .of(it -> it.commands().get(type));
+              var latency =
+                  command.histogram(
+                      "dengine.service.command.latency",
+                      "time until a command that was submitted through this node had its outcome");
+              stats.listen(nanos -> latency.record(nanos, TimeUnit.NANOSECONDS));
+              String name = "dengine.service.command.failures";
+              String description =
+                  "those commands without a result, by `reason`: the service has `rejected`"
+                      + " them, they"
+                      + " have `failed` because of a bug, or another `error` such as a limit";
+              command
+                  .tagged("reason", "rejected")
+                  .counter(name, description, CommandStats::rejected);
+              command.tagged("reason", "failed").counter(name, description, CommandStats::failed);
+              command.tagged("reason", "error").counter(name, description, CommandStats::errors);
+            });
+  }
+
+  private static void bindHealth(Meters<ServiceHealth> health) {
+    health.gauge(
+        "dengine.service.consumer.stalled",
+        SECONDS,
+        "how long a consumer on this node has been failing or hanging on one event",
+        it -> seconds(it.longestConsumerStall()));
+    health.gauge(
+        "dengine.service.clock.skew",
+        SECONDS,
+        "how far this node's clock is ahead of those of a majority",
+        it -> seconds(it.clockSkew()));
+    health.gauge(
+        "dengine.service.time.ahead",
+        SECONDS,
+        "with plain fields, how far the service's time of day is ahead of the clocks",
+        it -> seconds(it.timeAhead()));
+    health.gauge(
+        "dengine.service.handler.running",
+        SECONDS,
+        "with plain fields, how long the oldest handler on this node has been running",
+        it -> seconds(it.longestHandler()));
+  }
+
+  private static double seconds(Duration time) {
+    return time.toMillis() / 1000.0;
+  }
+
+  /// @param monitor the service's own, which the meters do not keep
+  static void bind(Meters<ServiceEndpoint<?, ?>> service, ServiceMonitor monitor) {
+    bindCommands(service.of(ServiceEndpoint::activity), monitor);
+    bindHealth(service.of(running -> running.worker().health()));
+    bindState(service);
+  }
+
+  private static void bindState(Meters<ServiceEndpoint<?, ?>> service) {
     Meters<ServiceMonitor> activity = service.of(ServiceEndpoint::activity);
     Meters<ServiceSummary> state = activity.of(ServiceMonitor::summary);
     state.gauge("dengine.service.timers", "pending timers", ServiceSummary::timers);

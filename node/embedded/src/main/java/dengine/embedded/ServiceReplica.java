@@ -133,7 +133,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
   @Override
   public <R extends @Nullable Object> CompletableFuture<R> queryAsync(Query<R> query) {
-    return unwrap(service.query(query, false, ReadPolicy.LINEARIZABLE, config().deadline()));
+    return unwrap(service.query(query, null, ReadPolicy.LINEARIZABLE, config().deadline()));
   }
 
   /// Runs any function on this node's state; see [Replica#read(Function)].
@@ -143,7 +143,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
   private static <R extends @Nullable Object> CompletableFuture<R> unwrap(
       CompletableFuture<Outcome> outcome) {
-    return LocalCalls.map(outcome, LocalResults::<R>valueOf);
+    return Futures.map(outcome, LocalResults::<R>valueOf);
   }
 
   @Override
@@ -208,6 +208,11 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   @Override
   List<RemoteService> remoteCallers() {
     return List.of(remote);
+  }
+
+  @Override
+  List<ServiceTypes<?, ?>> serviceTypes() {
+    return List.of(service.types());
   }
 
   /// What serves remote callers. Internal: public for the simulator, which has no sockets.

@@ -64,6 +64,10 @@ final class UnsupportedSettings {
       } else if (!storesKeys && appliesOnlyToKeys(key)) {
         problems.add(
             describe(setting) + ": applies only to the key-value store; remove it for a Replica");
+      } else if (key.startsWith("monitoring.service_") && !runsService) {
+        warnings.add(describe(setting) + " has no effect: this node runs no service");
+      } else if (key.equals("monitoring.service_api") && config.httpAddress().isEmpty()) {
+        problems.add(describe(setting) + ": needs monitoring.http_address");
       } else if (needsPort && !opensPort) {
         problems.add(
             describe(setting)

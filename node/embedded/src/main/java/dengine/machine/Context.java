@@ -2,6 +2,7 @@ package dengine.machine;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 
 /// What a command or a timer of a [Service] may use besides the state. With plain fields,
 /// everything here is the same on every node. It is valid only during the call that receives it.
@@ -24,6 +25,12 @@ public interface Context<E> {
   /// The version of the service that the cluster runs; see [Service#version]. Always 1 in a
   /// transactional service.
   int version();
+
+  /// The authenticated user who has submitted the command. Empty for a timer, for a caller in a
+  /// node's own process or without a user, and with plain fields.
+  default Optional<String> caller() {
+    return Optional.empty();
+  }
 
   /// Publishes an event of at most 1 MiB to subscribers and consumers.
   void publish(E event);

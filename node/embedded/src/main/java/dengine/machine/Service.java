@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -63,6 +64,15 @@ public final class Service<S, E> {
     /// @throws dengine.api.service.CommandRejectedException to decline a command; any other
     ///     exception is a bug
     void apply(S state, C command, Context<E> context);
+  }
+
+  /// Runs a query whose result depends on who asks.
+  @FunctionalInterface
+  public interface CallerQuery<S, Q, R extends @Nullable Object> {
+    /// Runs on any node.
+    ///
+    /// @param caller as in [Context#caller]
+    R apply(S state, Q query, Optional<String> caller);
   }
 
   private final ServiceParts<S, E, Context<E>> parts;
@@ -159,8 +169,18 @@ public final class Service<S, E> {
   /// same time as other queries, so it must not change the state.
   public <Q extends Record & Query<R>, R extends @Nullable Object> Service<S, E> query(
       Class<Q> type, BiFunction<S, Q, R> function) {
+    return queryWithCaller(type, (state, query, caller) -> function.apply(state, query));
+  }
+
+  /// Like [#query], for a query that needs to know its caller.
+  public <Q extends Record & Query<R>, R extends @Nullable Object> Service<S, E> queryWithCaller(
+      Class<Q> type, CallerQuery<S, Q, R> function) {
     return with(
-        next -> add(next.queries, type, (state, query) -> function.apply(state, type.cast(query))));
+        next ->
+            add(
+                next.queries,
+                type,
+                (state, query, caller) -> function.apply(state, type.cast(query), caller)));
   }
 
   /// Declares that a table, a component, an enum constant or a variant of a sealed interface has a

@@ -38,8 +38,9 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   /// Writes the whole state for a snapshot. The stream writes to memory, and commands wait until
   /// this method returns. Flush any buffer that you put in front of it.
   ///
-  /// If the factory creates new instances and the heap has room, the snapshot is loaded into one as
-  /// a check. It is discarded with a warning if [#load] throws or the [#digest] differs.
+  /// If the heap has room, the snapshot is loaded into a new instance as a check. That comes from
+  /// the factory, or from a constructor without parameters if the factory returns a single
+  /// instance. It is discarded with a warning if [#load] throws or the [#digest] differs.
   void save(OutputStream out) throws IOException;
 
   /// Replaces the whole state with one that [#save] wrote, on this node or another.

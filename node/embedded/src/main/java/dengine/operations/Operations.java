@@ -13,14 +13,19 @@ import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.service.ClientServices;
 import dengine.grpc.service.MemberServices;
 import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ServiceGateway;
+import dengine.grpc.service.ServiceInspector;
 import dengine.grpc.service.ServicePort;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.CallerAware;
+import dengine.machine.service.ServiceTypes;
+import dengine.operations.api.ServiceApi;
 import dengine.operations.backup.ScheduledBackups;
 import dengine.operations.console.ClusterPage;
 import dengine.operations.console.StoreAccess;
 import dengine.operations.http.HttpEndpoints;
 import dengine.operations.http.HttpReply;
+import dengine.proto.v1.StatusResponse;
 import dengine.server.config.ClusterMember;
 import dengine.server.config.ServerConfig;
 import dengine.tls.NodeCertificates;
@@ -48,6 +53,7 @@ public final class Operations {
   ///
   /// @param keys empty for a replica
   /// @param services the one of a replica, or those whose tables are in the store
+  /// @param serviceTypes of those services
   /// @param port empty if the node has no address, or the application supplied its transport
   /// @param options the defaults and limits for remote callers
   /// @param configuredMembers the members whose addresses the settings may correct
@@ -58,6 +64,7 @@ public final class Operations {
       Lifecycle lifecycle,
       Optional<StoreAccess> keys,
       List<RemoteService> services,
+      List<ServiceTypes<?, ?>> serviceTypes,
       Optional<GrpcTransport> port,
       ServiceOptions options,
       List<ClusterMember> configuredMembers,
@@ -82,6 +89,7 @@ public final class Operations {
   private @Nullable HttpEndpoints http;
   private @Nullable Subject subject;
   private @Nullable HttpCallers callers;
+  private @Nullable ServiceGateway gateway;
   private @Nullable RequestLatency latency;
   private @Nullable ScheduledBackups backups;
   private @Nullable NodeMetrics metrics;
@@ -138,6 +146,9 @@ public final class Operations {
       running.port().ifPresent(port -> port.addToStatus(schedule::status));
     }
     running.port().ifPresent(port -> serveGrpc(running, port));
+    if (!running.services().isEmpty()) {
+      serveServices(running);
+    }
     if (http != null) {
       serveHttp(running, http);
     }
@@ -221,6 +232,33 @@ public final class Operations {
             : MemberServices.on(port, member, running.options()));
   }
 
+  /// Problems are always reported. Everything else is opt-in.
+  private void serveServices(Subject running) {
+    CallerAware users = running.keys().map(StoreAccess::users).orElse(null);
+    if (settings.serviceTools() || settings.serviceApi()) {
+      gateway = new ServiceGateway(running.services(), users, running.options());
+      beforeNode.push(gateway);
+    }
+    if (running.port().isEmpty()) {
+      return;
+    }
+    GrpcTransport port = running.port().get();
+    ServiceGateway.serveTools(port, tools().orElse(null), users, running.node()::executeCallback);
+    for (RemoteService service : running.services()) {
+      ServiceInspector inspector = service.inspector();
+      port.addToStatus(
+          () ->
+              StatusResponse.newBuilder()
+                  .addAllServiceProblems(inspector.problems())
+                  .addAllCommands(settings.serviceTools() ? inspector.commandCounts() : List.of())
+                  .build());
+    }
+  }
+
+  private Optional<ServiceGateway> tools() {
+    return Optional.ofNullable(gateway).filter(unused -> settings.serviceTools());
+  }
+
   private void report(Subject running, GrpcTransport port, BackgroundTasks background) {
     Node node = running.node();
     ClusterReporter reporter = new ClusterReporter(node, running.admin(), running.lifecycle());
@@ -245,6 +283,11 @@ public final class Operations {
                 .port()
                 .map(GrpcTransport::passwords)
                 .orElseGet(() -> new PasswordAuthenticator(System::nanoTime)));
+    if (gateway != null && settings.serviceApi()) {
+      ServiceApi.register(
+          new ServiceApi.Port(routes, gateway, callers, users, tls.clientCertificates()),
+          running.serviceTypes());
+    }
     if (running.port().isEmpty()) {
       String why = "the console needs a node that listens on its own address\n";
       routes.serve("/", unused -> HttpReply.text(501, why));
@@ -262,7 +305,7 @@ public final class Operations {
             port.requestCounter()::activity,
             tls.clientCertificates(),
             settings.consoleKeys())
-        .register(routes);
+        .register(routes, tools().filter(unused -> settings.consoleKeys()));
   }
 
   /// Serves `/metrics` to those who may see them, if there is an HTTP port.

@@ -5,9 +5,12 @@ import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
+import dengine.engine.Node;
 import dengine.engine.spi.StorageException;
-import dengine.machine.service.EntryCodec;
 import dengine.machine.service.Outcome;
+import dengine.machine.service.Page;
+import dengine.machine.service.PendingTimer;
+import dengine.machine.service.Sender;
 import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMonitor;
@@ -19,17 +22,19 @@ import dengine.tables.guard.Watchdog;
 import dengine.tables.runner.Definition;
 import dengine.tables.runner.FeedRows;
 import dengine.tables.runner.Header;
+import dengine.tables.runner.Payload;
 import dengine.tables.runner.Runner;
 import dengine.tables.runner.RunnerParts;
+import dengine.tables.runner.TimerRows;
 import dengine.tables.schema.Schema;
 import dengine.tables.state.Keys;
 import dengine.tables.state.RowReader;
 import dengine.tables.state.StoredRows;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import dengine.tables.state.TableBrowser;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +58,8 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   private final CommandSender sender;
   private final ServiceWorker worker;
   private final int maxCommandBytes;
+  private final Node node;
+  private final TableBrowser browser;
   /// Whether a subscriber has to be woken once the store has a state again.
   private final AtomicBoolean hasWaitingReaders = new AtomicBoolean();
 
@@ -61,6 +68,8 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   TableService(RunnerParts<S, E> parts, TableServices.Setup node, long caller, Runnable wake) {
     this.parts = parts;
     this.service = parts.service();
+    this.node = node.node();
+    this.browser = new TableBrowser(service.state().type());
     this.maxCommandBytes = node.store().limits().maxRequestBytes();
     String thread = "dengine-" + node.node().id() + "-" + service.name();
     this.runner = new Runner<>(thread + "-runner", parts);
@@ -167,9 +176,10 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   /// Submits a local caller's command. Its result is encoded.
   ///
   /// @throws IllegalStateException if a handler of this service calls it
-  public CompletableFuture<Outcome> submit(Object command, Duration deadline) {
+  public CompletableFuture<Outcome> submit(Object command, Sender from, Duration deadline) {
     requireOutsideHandler();
-    return failing(() -> send(command, types().encodeCommand(command), null, deadline));
+    return failing(
+        () -> submitRemote(command, types().encodeCommand(command), null, from, deadline));
   }
 
   private void requireOutsideHandler() {
@@ -182,28 +192,82 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
 
   @Override
   public CompletableFuture<Outcome> submitRemote(
-      Object command, byte[] json, CallerTable.@Nullable Ticket ticket, Duration deadline) {
-    return failing(() -> send(command, json, ticket, deadline));
+      Object command,
+      byte[] json,
+      CallerTable.@Nullable Ticket ticket,
+      Sender from,
+      Duration deadline) {
+    Supplier<CompletableFuture<Outcome>> send =
+        () -> {
+          if (json.length > maxCommandBytes) {
+            throw new InvalidRequestException(
+                "command bytes",
+                json.length,
+                "0 to " + maxCommandBytes + " (limits.max_request_size)");
+          }
+          activity().requireSpace(command);
+          byte[] payload = Payload.Call.of(types(), command, json, from).encode();
+          return sender.submit(payload, ticket, deadline);
+        };
+    return activity().statsOf(command).track(System.nanoTime(), failing(send));
   }
 
-  private CompletableFuture<Outcome> send(
-      Object command, byte[] json, CallerTable.@Nullable Ticket ticket, Duration deadline) {
-    if (json.length > maxCommandBytes) {
-      throw new InvalidRequestException(
-          "command bytes", json.length, "0 to " + maxCommandBytes + " (limits.max_request_size)");
-    }
-    activity().requireSpace(command);
-    return sender.submit(json, ticket, deadline);
-  }
-
-  /// Adds, moves or removes a consumer.
+  @Override
   public CompletableFuture<Outcome> submitOwn(ServiceEntry entry, Duration deadline) {
-    try {
-      byte[] payload = new EntryCodec(types().commands).encode(entry);
-      return failing(() -> sender.submit(payload, null, deadline));
-    } catch (IOException onlyForCommands) {
-      throw new UncheckedIOException(onlyForCommands);
-    }
+    return submit(new Payload.OfConsumer(entry), deadline);
+  }
+
+  /// Retries a failed timer at once, or cancels it. The outcome is a rejection if there is none.
+  public CompletableFuture<Outcome> decideTimer(String id, boolean retries, Duration deadline) {
+    return submit(new Payload.OfTimer(id, retries), deadline);
+  }
+
+  private CompletableFuture<Outcome> submit(Payload payload, Duration deadline) {
+    return failing(() -> sender.submit(payload.encode(), null, deadline));
+  }
+
+  /// The number of rows in each table, in this node's store as it is.
+  public Map<String, Long> tableSizes() {
+    return stored(browser::sizes);
+  }
+
+  /// Converts keys for [#rows].
+  public TableBrowser browser() {
+    return browser;
+  }
+
+  /// Reads a page of a table, as a linearizable query; see [TableBrowser#rows].
+  public CompletableFuture<Page<TableBrowser.JsonRow>> rows(
+      String table, Page.Request page, boolean onlyFirst, Duration deadline) {
+    return readCurrent(rows -> browser.rows(rows, table, page, onlyFirst), deadline);
+  }
+
+  @Override
+  public CompletableFuture<Page<PendingTimer>> timers(
+      Page.Request page, boolean onlyFailed, Duration deadline) {
+    long wall = node.clock().wallMillis();
+    return readCurrent(
+        rows -> TimerRows.page(rows, page, onlyFailed, node.services().appliedTime(), wall),
+        deadline);
+  }
+
+  private <T> CompletableFuture<T> readCurrent(Function<RowReader, T> read, Duration deadline) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Runnable task =
+        () -> {
+          try {
+            result.complete(stored(read));
+          } catch (RuntimeException failure) {
+            result.completeExceptionally(failure);
+          }
+        };
+    var unused =
+        lastEvent(deadline)
+            .whenComplete(
+                (last, failure) ->
+                    node.executeCallback(
+                        failure == null ? task : () -> result.completeExceptionally(failure)));
+    return result;
   }
 
   private static <T> CompletableFuture<T> failing(Supplier<CompletableFuture<T>> start) {
@@ -216,7 +280,7 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
 
   @Override
   public CompletableFuture<Outcome> query(
-      Object query, boolean remote, ReadPolicy policy, Duration deadline) {
+      Object query, @Nullable String remoteUser, ReadPolicy policy, Duration deadline) {
     return failing(
         () -> {
           types().requireQuery(Objects.requireNonNull(query, "query"));
@@ -224,8 +288,13 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
           return run(
               query.getClass().getSimpleName(),
               state -> {
-                Outcome outcome = new Outcome.Value(function.apply(state, query));
-                return remote ? types().forRemoteCaller(query, true, outcome) : outcome;
+                Outcome outcome =
+                    new Outcome.Value(
+                        function.apply(
+                            state,
+                            query,
+                            Optional.ofNullable(remoteUser).filter(it -> !it.isEmpty())));
+                return remoteUser != null ? types().forRemoteCaller(query, true, outcome) : outcome;
               },
               policy,
               deadline);

@@ -149,7 +149,7 @@ final class CommandsTest {
         .node(1)
         .remoteServices()
         .getFirst()
-        .submit(json.getBytes(StandardCharsets.UTF_8), ticket, PATIENCE)
+        .submit(json.getBytes(StandardCharsets.UTF_8), ticket, "", "", PATIENCE)
         .join();
   }
 

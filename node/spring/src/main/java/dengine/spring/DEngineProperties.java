@@ -36,6 +36,7 @@ import org.springframework.util.unit.DataSize;
 /// @param integration Settings for Spring Integration locks.
 /// @param config The properties that spring.config.import reads from the cluster.
 /// @param discovery Service discovery and registration with Spring Cloud.
+/// @param services Services of a remote cluster, by name. Creates a ReplicaClient bean for each.
 @ConfigurationProperties(prefix = "dengine", ignoreUnknownFields = false)
 record DEngineProperties(
     @DefaultValue List<String> endpoints,
@@ -51,7 +52,8 @@ record DEngineProperties(
     @DefaultValue Shedlock shedlock,
     @DefaultValue Integration integration,
     @DefaultValue Config config,
-    @DefaultValue Discovery discovery) {
+    @DefaultValue Discovery discovery,
+    @DefaultValue Map<String, RemoteService> services) {
 
   private static final long MAX_READINESS_DAYS = 36_500;
 
@@ -296,4 +298,11 @@ record DEngineProperties(
     error.addSuppressed(cause); // Spring has already set the cause to null
     return error;
   }
+
+  /// A service that runs in another process.
+  ///
+  /// @param events Class of the service's events, or java.lang.Void if the application does not
+  ///     subscribe.
+  /// @param endpoints Addresses of the service's nodes. Defaults to dengine.endpoints.
+  record RemoteService(@Nullable Class<?> events, @DefaultValue List<String> endpoints) {}
 }

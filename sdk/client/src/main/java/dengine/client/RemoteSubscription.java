@@ -9,7 +9,6 @@ import dengine.api.service.Subscription;
 import dengine.client.connection.CallDispatcher;
 import dengine.client.connection.ClusterKey;
 import dengine.client.connection.ServiceCommands;
-import dengine.json.Json;
 import dengine.proto.v1.EventPage;
 import dengine.proto.v1.EventSource;
 import java.io.IOException;
@@ -18,6 +17,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +31,7 @@ final class RemoteSubscription<E> implements Subscription {
   private static final System.Logger LOG = System.getLogger(ReplicaClient.class.getName());
 
   private static final Duration WAIT = Duration.ofSeconds(2);
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
   /// What the subscriptions of a client share.
@@ -41,8 +42,13 @@ final class RemoteSubscription<E> implements Subscription {
       ServiceCommands commands,
       ClientLoop loop,
       Executor listeners,
-      Json<E> events,
+      Decoder<E> events,
       Duration deadline) {}
+
+  /// Reads the JSON of an event.
+  interface Decoder<E> {
+    E decode(byte[] json) throws IOException;
+  }
 
   private final Source<E> source;
   private final Consumer<Event<E>> listener;
@@ -53,6 +59,8 @@ final class RemoteSubscription<E> implements Subscription {
   private volatile EventSource origin;
 
   private volatile boolean closed;
+  private volatile boolean isDelivering;
+  private final AtomicBoolean isWatched = new AtomicBoolean();
 
   /// The cluster that the position belongs to; none until the first page.
   private ClusterKey cluster = ClusterKey.NONE;
@@ -132,6 +140,8 @@ final class RemoteSubscription<E> implements Subscription {
   }
 
   private void deliver(EventPage page) {
+    isDelivering = true;
+    watchListener();
     try {
       for (EventPage.Event event : page.getEventsList()) {
         if (closed) {
@@ -142,15 +152,48 @@ final class RemoteSubscription<E> implements Subscription {
         origin = page.getSource();
       }
     } catch (Throwable failure) {
+      logEnd(failure);
       closed = true;
       ended.completeExceptionally(failure);
     }
+    isDelivering = false;
     fetch();
+  }
+
+  /// Logs a listener that is at the same event after a while.
+  private void watchListener() {
+    if (isWatched.getAndSet(true)) {
+      return;
+    }
+    long before = position;
+    Runnable check =
+        () -> {
+          isWatched.set(false);
+          if (isDelivering && !closed && position == before) {
+            LOG.log(System.Logger.Level.WARNING, "event=listener-stalled number=" + (before + 1));
+          } else if (isDelivering && !closed) {
+            watchListener();
+          }
+        };
+    try {
+      var unused = source.loop().schedule(check, PATIENCE.toNanos());
+    } catch (RejectedExecutionException loopClosed) {
+      // The subscription is about to end.
+    }
+  }
+
+  private void logEnd(Throwable failure) {
+    if (!closed && !(failure instanceof ClosedException)) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=subscription-ended number=" + (position + 1),
+          failure);
+    }
   }
 
   private E decode(EventPage.Event event) {
     try {
-      return source.events().decodeResponse(event.getValueBytes().toByteArray());
+      return source.events().decode(event.getValueBytes().toByteArray());
     } catch (IOException failure) {
       throw new UncheckedIOException(
           "event %d does not match this client's classes: %s"
@@ -162,6 +205,7 @@ final class RemoteSubscription<E> implements Subscription {
   /// Ends the subscription with a failure. What the application has attached to [#ended] may block,
   /// so it does not run on the client's event loop.
   void stop(Throwable failure) {
+    logEnd(failure);
     closed = true;
     try {
       source.listeners().execute(() -> ended.completeExceptionally(failure));

@@ -23,6 +23,8 @@ import dengine.proto.v1.ServiceResponse;
 import dengine.tls.ClientTls;
 import dengine.tls.TlsFiles;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -96,7 +98,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
     } else {
       listenerThreads = null;
     }
-    Json<E> events = settings.events;
+    RemoteSubscription.Decoder<E> events = settings.events;
     this.feed =
         events == null
             ? null
@@ -122,7 +124,9 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
   ///
   /// @throws IllegalArgumentException if an endpoint is invalid, or the class is not supported
   public static <E> Builder<E> builder(Class<E> events, String... endpoints) {
-    return new Builder<>(events, endpoints);
+    RemoteSubscription.Decoder<E> decoder =
+        events == Void.class ? null : Json.variants(events)::decodeResponse;
+    return new Builder<>(decoder, endpoints);
   }
 
   /// Configures a client that does not subscribe.
@@ -138,7 +142,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
   @Override
   public <R extends @Nullable Object> R submit(Command<R> command, Duration timeout) {
     Format format = formats.of(command);
-    var call = commands.submit(format.encode(command));
+    var call = commands.submit(format.encode(command), "");
     return format.result(GrpcClient.await(dispatcher, () -> send(call, timeout), true));
   }
 
@@ -152,7 +156,58 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
       Command<R> command, Duration timeout) {
     return start(
         () -> formats.of(command),
-        format -> send(commands.submit(format.encode(command)), timeout));
+        format -> send(commands.submit(format.encode(command), ""), timeout));
+  }
+
+  @Override
+  public <R extends @Nullable Object> R submitOnce(String key, Command<R> command) {
+    Format format = formats.of(command);
+    return format.result(submitJson(format.encode(command), checkedKey(key)));
+  }
+
+  @Override
+  public <R extends @Nullable Object> CompletableFuture<R> submitOnceAsync(
+      String key, Command<R> command) {
+    return start(
+        () -> formats.of(command),
+        format -> send(commands.submit(format.encode(command), checkedKey(key)), deadline));
+  }
+
+  private static String checkedKey(String key) {
+    if (key.isEmpty()) {
+      throw new InvalidRequestException("idempotency key characters", 0, "1 to 255");
+    }
+    return key;
+  }
+
+  /// Submits a command without its class. Internal: public for the `dengine` command.
+  ///
+  /// @param key the idempotency key; empty for none
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"InvalidBlockTag", "exports"})
+  public ServiceResponse submitJson(String json, String key) {
+    return GrpcClient.await(dispatcher, () -> send(commands.submit(json, key), deadline), true);
+  }
+
+  /// Runs a query without its class. Internal: public for the `dengine` command.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"InvalidBlockTag", "exports"})
+  public ServiceResponse queryJson(String json) {
+    var call = commands.query(json, ReadPolicy.LINEARIZABLE);
+    return GrpcClient.await(dispatcher, () -> send(call, deadline), false);
+  }
+
+  /// Returns a builder for a client whose events stay JSON. Internal: public for the `dengine`
+  /// command.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
+  public static Builder<String> builderForJson(String... endpoints) {
+    return new Builder<>(json -> new String(json, StandardCharsets.UTF_8), endpoints);
   }
 
   @Override
@@ -285,7 +340,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
   public static final class Builder<E> {
 
     private final List<String> endpoints;
-    private final @Nullable Json<E> events;
+    private final RemoteSubscription.@Nullable Decoder<E> events;
     private Duration deadline = ClientOptions.DEFAULT.deadline();
     private boolean spread = ClientOptions.DEFAULT.spread();
     private int maxInFlight = ClientOptions.DEFAULT.maxInFlight();
@@ -299,9 +354,9 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
     private String user = "";
     private Callable<char[]> password = () -> new char[0];
 
-    private Builder(Class<E> events, String... endpoints) {
+    private Builder(RemoteSubscription.@Nullable Decoder<E> events, String... endpoints) {
       this.endpoints = GrpcClient.Builder.parse(String.join(",", endpoints));
-      this.events = events == Void.class ? null : Json.variants(events);
+      this.events = events;
     }
 
     /// Names the service. That is only needed if the cluster runs several that have events, or a
@@ -317,6 +372,13 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
       user = Objects.requireNonNull(name, "name");
       char[] own = secret.clone();
       password = () -> own;
+      return this;
+    }
+
+    /// Authenticates with the password on a file's first line. The file is reread when needed.
+    public Builder<E> user(String name, Path passwordFile) {
+      user = Objects.requireNonNull(name, "name");
+      password = () -> TlsFiles.firstLine(passwordFile);
       return this;
     }
 

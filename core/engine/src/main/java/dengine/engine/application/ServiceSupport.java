@@ -32,6 +32,9 @@ public interface ServiceSupport {
   /// The wall clock of the leader; empty unless that is another node, which this one hears.
   OptionalLong leadersTimeOfDay();
 
+  /// The cluster time of the last applied entry, in milliseconds.
+  long appliedTime();
+
   /// By how many bytes the state may grow until the first voter is full.
   long freeBytes();
 

@@ -19,7 +19,7 @@ public final class AppliedState {
   private final SnapshotOptions options;
   private final AppliedBytes bytes;
   private Position position;
-  private long time;
+  private volatile long time;
   private Membership membership;
   private long membershipIndex;
 

@@ -168,6 +168,11 @@ public final class Applier {
     return applied;
   }
 
+  /// Cluster time of the last applied entry. Any thread.
+  public long appliedTime() {
+    return state.time();
+  }
+
   /// All batches with commands that this process has applied.
   public ApplyWork work() {
     return work;

@@ -93,6 +93,7 @@ public final class EventLoop implements EventQueue {
   private NodeException.@Nullable Stopped stopped;
 
   private volatile boolean idle = true;
+  private volatile long lastIndex;
 
   /// About how many calls are in progress at a time; it falls slowly. With few, the thread that
   /// brings an event runs the turn itself, because waking another thread costs more than the turn.
@@ -245,6 +246,11 @@ public final class EventLoop implements EventQueue {
   /// The conditions of this node, for subscribers.
   public LifecycleFeed lifecycle() {
     return lifecycle;
+  }
+
+  /// The end of the log after the last turn. Any thread may ask.
+  public long lastIndex() {
+    return lastIndex;
   }
 
   /// Whether no call is outstanding.
@@ -631,6 +637,7 @@ public final class EventLoop implements EventQueue {
     components.membership().disconnectRemoved();
     calls.endTurn(now);
     idle = calls.isEmpty();
+    lastIndex = raft.last().index();
     scheduleNextTurn(now);
   }
 

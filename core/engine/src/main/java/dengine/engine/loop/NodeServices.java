@@ -69,4 +69,9 @@ public final class NodeServices implements ServiceSupport {
   public Optional<Throwable> snapshotFailure() {
     return loop.components().snapshots().taker().lastFailure();
   }
+
+  @Override
+  public long appliedTime() {
+    return loop.components().applier().appliedTime();
+  }
 }

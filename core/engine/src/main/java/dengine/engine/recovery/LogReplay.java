@@ -20,6 +20,7 @@ final class LogReplay implements ApplicationCode.Replay {
   private final RecoveredLog log;
   private final SupportedVersions versions;
   private ClusterVersion version;
+  private int machineVersion;
   private long applied;
   private long bytes;
 
@@ -59,7 +60,6 @@ final class LogReplay implements ApplicationCode.Replay {
 
   @Override
   public void upTo(long index) {
-    machine.setVersion(version.stateMachine());
     while (applied < index) {
       List<Entry> entries = store.read(applied + 1, index, READ_BYTES);
       int from = 0;
@@ -72,18 +72,18 @@ final class LogReplay implements ApplicationCode.Replay {
     }
   }
 
-  /// Only the last entry can be a configuration, which may change the version.
+  /// Only the last entry can be a configuration, which may change the version for the next batch.
   private void apply(List<Entry> entries) {
     if (entries.stream().anyMatch(entry -> entry.kind() == Entry.Kind.COMMAND)) {
       versions.requireNotRetired(version);
     }
+    if (machineVersion != version.stateMachine()) {
+      machineVersion = version.stateMachine();
+      machine.setVersion(machineVersion);
+    }
     machine.apply(new EntryBatch(entries));
     applied = entries.getLast().index();
     bytes += entries.stream().mapToLong(Entry::size).sum();
-    ClusterVersion next = version.max(SupportedVersions.versionIn(entries));
-    if (!next.equals(version)) {
-      version = next;
-      machine.setVersion(next.stateMachine());
-    }
+    version = version.max(SupportedVersions.versionIn(entries));
   }
 }

@@ -46,7 +46,9 @@ public final class DigestComparison {
   /// @param counts whether it counts towards a majority. That of a suspect does not, nor does that
   ///     of an [unconfirmed copy][StateOrigin]
   /// @param otherRelease whether only a match with this node's digest means anything
-  private record Vote(long digest, long outcomes, boolean counts, boolean otherRelease) {}
+  /// @param overrules see [#isOverruled]
+  private record Vote(
+      long digest, long outcomes, boolean counts, boolean otherRelease, boolean overrules) {}
 
   private final int self;
   private final int newest;
@@ -78,7 +80,7 @@ public final class DigestComparison {
   /// Adds a checkpoint of this node, which may have had another digest at that index before.
   public Result add(Checkpoint own, Membership membership) {
     TreeMap<Integer, Vote> known = digests.computeIfAbsent(own.index(), unused -> new TreeMap<>());
-    known.put(self, new Vote(own.digest(), own.outcomes(), true, false));
+    known.put(self, new Vote(own.digest(), own.outcomes(), true, false, false));
     if (digests.size() > MAX_CHECKPOINTS) {
       digests.pollFirstEntry();
     }
@@ -150,8 +152,11 @@ public final class DigestComparison {
       for (Checkpoint checkpoint : checkpoints) {
         TreeMap<Integer, Vote> known = digests.get(checkpoint.index());
         if (known != null) {
-          boolean excused = isOtherRelease.test(report) && !isOverruled(checkpoint, report);
-          known.put(peer, new Vote(checkpoint.digest(), checkpoint.outcomes(), counts, excused));
+          boolean overrules = isOverruled(checkpoint, report);
+          boolean excused = isOtherRelease.test(report) && !overrules;
+          known.put(
+              peer,
+              new Vote(checkpoint.digest(), checkpoint.outcomes(), counts, excused, overrules));
           results.put(checkpoint.index(), judge(checkpoint.index(), known, membership));
         }
       }
@@ -193,6 +198,14 @@ public final class DigestComparison {
             .findFirst()
             .map(digest -> digest == own ? Verdict.AGREES : Verdict.OUTVOTED)
             .orElse(Verdict.UNDECIDED);
+    boolean isContested =
+        known.entrySet().stream()
+            .anyMatch(
+                it ->
+                    it.getValue().overrules
+                        && it.getValue().counts
+                        && membership.isVoter(it.getKey()));
+    verdict = isContested && verdict == Verdict.AGREES ? Verdict.UNDECIDED : verdict;
     return new Result(index, verdict, matching, differing, incomparable);
   }
 }

@@ -48,6 +48,11 @@ public final class AccessRules {
   /// The longest name of a user or role. Keeps tokens within the length that all releases accept.
   public static final int MAX_NAME_CHARS = 230;
 
+  /// How the names of permissions for services begin.
+  public static final String SERVICES = "service:";
+
+  private static final Bytes SERVICE_BYTES = Bytes.of(SERVICES);
+
   /// Control characters and line separators would forge log lines; lone surrogates have no UTF-8.
   private static final Pattern NAME = Pattern.compile("[^\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}]+");
 
@@ -125,6 +130,18 @@ public final class AccessRules {
   /// Whether the caller may read every key with this prefix.
   public boolean mayReadAll(Caller caller, Bytes prefix) {
     return isAdministrator(caller) || mayReadAll(caller, KeyRange.prefix(prefix));
+  }
+
+  /// Whether the caller may use a part of a service, which is named like a key that begins with
+  /// [#SERVICES]. A permission that only happens to cover that name, such as one for all keys, does
+  /// not count.
+  public boolean mayUseService(Caller caller, Bytes part, boolean writes) {
+    return may(
+        caller,
+        one ->
+            (writes ? one.access().writes() : one.access().reads())
+                && one.includes(part)
+                && one.range().from().startsWith(SERVICE_BYTES));
   }
 
   /// Whether the caller may write a key.

@@ -3,6 +3,8 @@ package dengine.cli.context;
 import dengine.api.Admin;
 import dengine.api.Client;
 import dengine.api.Lifecycle;
+import dengine.client.ReplicaClient;
+import dengine.proto.v1.ServiceToolsGrpc;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +46,23 @@ public interface Connector {
   /// @param persist whether the drain survives restarts
   /// @throws CommandException if the node does not respond
   void drain(String address, boolean out, boolean persist, Duration timeout);
+
+  /// A client of a service, whose events stay JSON.
+  ReplicaClient<String> service(List<String> endpoints, String name, Duration timeout);
+
+  /// A connection to the tools for services on one node.
+  ServiceTools serviceTools(String address, Duration timeout);
+
+  /// Calls `dengine.v1.ServiceTools`.
+  interface ServiceTools extends AutoCloseable {
+    /// A stub for one call, whose timeout starts now.
+    ///
+    /// @throws io.grpc.StatusRuntimeException if the user cannot be authenticated
+    ServiceToolsGrpc.ServiceToolsBlockingStub stub();
+
+    @Override
+    void close();
+  }
 
   /// A connection for administration.
   interface AdminConnection extends AutoCloseable {

@@ -6,6 +6,7 @@ import dengine.api.Client;
 import dengine.api.Lifecycle;
 import dengine.api.ReadPolicy;
 import dengine.client.GrpcClient;
+import dengine.client.ReplicaClient;
 import dengine.client.admin.GrpcAdmin;
 import dengine.grpc.admin.BackupSummary;
 import dengine.grpc.admin.ReplicaMessages;
@@ -15,11 +16,13 @@ import dengine.proto.v1.AuthGrpc;
 import dengine.proto.v1.DrainRequest;
 import dengine.proto.v1.DrainResponse;
 import dengine.proto.v1.ListMembersRequest;
+import dengine.proto.v1.ServiceToolsGrpc;
 import dengine.proto.v1.SignInRequest;
 import dengine.proto.v1.StatusRequest;
 import dengine.proto.v1.StatusResponse;
 import dengine.tls.ClientTls;
 import dengine.tls.TlsFiles;
+import io.grpc.Channel;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -204,6 +207,45 @@ public final class GrpcConnector implements Connector {
     }
   }
 
+  @Override
+  public ReplicaClient<String> service(List<String> endpoints, String name, Duration timeout) {
+    ReplicaClient.Builder<String> client =
+        ReplicaClient.builderForJson(String.join(",", endpoints))
+            .service(name)
+            .deadline(timeout)
+            .serverName(security.serverName());
+    if (!security.user().isEmpty()) {
+      client.user(security.user(), security.password());
+    }
+    return security.files().map(client::tls).orElse(client).connect();
+  }
+
+  @Override
+  public ServiceTools serviceTools(String address, Duration timeout) {
+    ManagedChannel channel = channel(address);
+    return new ServiceTools() {
+      private @Nullable Channel authenticated;
+      private long authenticatedAt;
+
+      @Override
+      public ServiceToolsGrpc.ServiceToolsBlockingStub stub() {
+        // A long export may outlive a token.
+        if (authenticated == null
+            || System.nanoTime() - authenticatedAt > TimeUnit.MINUTES.toNanos(1)) {
+          authenticated = admin(channel, timeout).getChannel();
+          authenticatedAt = System.nanoTime();
+        }
+        return ServiceToolsGrpc.newBlockingStub(authenticated)
+            .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      }
+
+      @Override
+      public void close() {
+        channel.shutdownNow();
+      }
+    };
+  }
+
   /// The node's service for operators, called by the user if there is one.
   private AdminGrpc.AdminBlockingStub admin(ManagedChannel channel, Duration timeout) {
     Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -271,7 +313,8 @@ public final class GrpcConnector implements Connector {
             ReplicaMessages.decode(response),
             response.getStateMachine(),
             response.getConfigWarningsList(),
-            BackupSummary.of(response)));
+            BackupSummary.of(response),
+            response.getServiceProblemsList()));
   }
 
   private static NodeReport.SnapshotInfo snapshot(StatusResponse.KeptSnapshot snapshot) {

@@ -104,6 +104,7 @@ public sealed interface NodeReport {
   /// @param stateMachine the name of an application's state machine; empty for the key-value store
   /// @param configWarnings settings that have no effect or are probably mistakes
   /// @param backup empty if the node is embedded, or runs release 0.3.0 or earlier
+  /// @param serviceProblems what is wrong with the application's services on the node
   record Details(
       long firstIndex,
       Optional<SnapshotInfo> snapshot,
@@ -117,17 +118,20 @@ public sealed interface NodeReport {
       Optional<ReplicaStatus> replicas,
       String stateMachine,
       List<String> configWarnings,
-      Optional<BackupSummary> backup) {
+      Optional<BackupSummary> backup,
+      List<String> serviceProblems) {
 
     public Details {
       warnings = List.copyOf(warnings);
       configWarnings = List.copyOf(configWarnings);
+      serviceProblems = List.copyOf(serviceProblems);
     }
 
-    /// The warnings about security, settings and backups.
+    /// The warnings about security, settings, services and backups.
     public List<String> allWarnings() {
       List<String> all = new ArrayList<>(warnings);
       all.addAll(configWarnings);
+      all.addAll(serviceProblems);
       backup.flatMap(BackupSummary::problem).ifPresent(all::add);
       return all;
     }

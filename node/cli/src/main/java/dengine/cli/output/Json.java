@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// the start of every command that prints JSON.
 public final class Json {
 
+  /// Text that is JSON already.
+  public record Raw(String json) {}
+
   private Json() {}
 
   /// The JSON form of a value.
@@ -46,6 +49,7 @@ public final class Json {
     switch (value) {
       case null -> writer.nullValue();
       case String string -> writer.value(string);
+      case Raw(String json) -> writer.jsonValue(json);
       case Number number -> writer.value(number);
       case Boolean bool -> writer.value(bool);
       case Map<?, ?> map -> {

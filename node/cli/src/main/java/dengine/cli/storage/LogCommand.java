@@ -9,6 +9,9 @@ import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
 import dengine.cli.output.Table;
 import dengine.engine.spi.SnapshotStore;
+import dengine.json.RequestName;
+import dengine.machine.service.EntryCodec;
+import dengine.machine.session.Envelope;
 import dengine.raft.Entry;
 import dengine.raft.Membership;
 import dengine.raft.RecoveredLog;
@@ -142,23 +145,44 @@ public final class LogCommand {
     }
 
     private static Table table(List<Entry> entries) {
+      if (entries.stream().anyMatch(entry -> !command(entry).isEmpty())) {
+        Table named = new Table("INDEX", "TERM", "KIND", "BYTES", "TIME", "COMMAND");
+        entries.forEach(
+            e -> named.row(e.index(), e.term(), kind(e), e.payload().length, e.time(), command(e)));
+        return named;
+      }
       Table table = new Table("INDEX", "TERM", "KIND", "BYTES", "TIME");
       entries.forEach(e -> table.row(e.index(), e.term(), kind(e), e.payload().length, e.time()));
       return table;
     }
 
+    /// The name of an application's command in JSON; empty for any other entry.
+    private static String command(Entry entry) {
+      byte[] payload = entry.payload();
+      if (entry.kind() != Entry.Kind.COMMAND || !Envelope.isIn(payload)) {
+        return "";
+      }
+      return RequestName.of(
+          payload, Math.max(Envelope.BYTES, EntryCodec.offsetOfJson(payload, Envelope.BYTES)));
+    }
+
     private static Map<String, @Nullable Object> json(Entry entry) {
-      return Json.object(
-          "index",
-          entry.index(),
-          "term",
-          entry.term(),
-          "kind",
-          kind(entry),
-          "bytes",
-          entry.payload().length,
-          "time",
-          entry.time());
+      Map<String, @Nullable Object> json =
+          Json.object(
+              "index",
+              entry.index(),
+              "term",
+              entry.term(),
+              "kind",
+              kind(entry),
+              "bytes",
+              entry.payload().length,
+              "time",
+              entry.time());
+      if (!command(entry).isEmpty()) {
+        json.put("command", command(entry));
+      }
+      return json;
     }
 
     private static String kind(Entry entry) {

@@ -185,7 +185,8 @@ final class ReplicaCommandsTest {
             Optional.of(view),
             "",
             List.of(),
-            Optional.empty());
+            Optional.empty(),
+            List.of());
     String role = id == 1 ? "leader" : "follower";
     return new NodeReport.Reachable(
         "h:" + id, id, 7, role, 1, 1, 99, 99, 99, standing, List.of(), Optional.of(details));

@@ -60,7 +60,8 @@ final class TopCommandTest {
                 Optional.empty(),
                 "",
                 List.of(),
-                Optional.empty())));
+                Optional.empty(),
+                List.of())));
   }
 
   private static NodeReport leader(long commit) {
@@ -90,7 +91,8 @@ final class TopCommandTest {
                 Optional.empty(),
                 "",
                 List.of(),
-                Optional.empty())));
+                Optional.empty(),
+                List.of())));
   }
 
   @Test

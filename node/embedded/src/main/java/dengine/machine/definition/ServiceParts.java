@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.BiFunction;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
@@ -31,6 +31,11 @@ public final class ServiceParts<S, E, X> {
     void apply(S state, Object timer, X context);
   }
 
+  /// Runs a query.
+  public interface Lookup<S> {
+    @Nullable Object apply(S state, Object query, Optional<String> caller);
+  }
+
   /// One direction of a [StateCodec].
   public interface Conversion<A, B> {
     B apply(A value) throws IOException;
@@ -44,8 +49,7 @@ public final class ServiceParts<S, E, X> {
   public final Class<E> events;
   public final Map<Class<?>, Operation<S, X>> commands = new LinkedHashMap<>();
   public final Map<Class<?>, Action<S, X>> timers = new LinkedHashMap<>();
-  public final Map<Class<?>, BiFunction<S, Object, @Nullable Object>> queries =
-      new LinkedHashMap<>();
+  public final Map<Class<?>, Lookup<S>> queries = new LinkedHashMap<>();
   public final Map<Class<?>, Integer> since = new LinkedHashMap<>();
   public final List<ToIntFunction<Object>> requirements = new ArrayList<>();
   public final List<Class<?>> extended = new ArrayList<>();

@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /// The [Context] of one command or timer. It collects timers and events, which take effect only if
 /// the call succeeds.
@@ -39,6 +40,7 @@ public final class CallContext<E> implements Context<E> {
   private final long wallTime;
   private final int version;
   private final List<Change> changes = new ArrayList<>();
+  private String caller = "";
   private long bytes;
   private boolean ended;
 
@@ -49,6 +51,16 @@ public final class CallContext<E> implements Context<E> {
     this.clusterTime = clusterTime;
     this.wallTime = wallTime;
     this.version = version;
+  }
+
+  /// Sets the user of a transactional service's command before its handler runs; empty for none.
+  public void setCaller(String user) {
+    caller = user;
+  }
+
+  @Override
+  public Optional<String> caller() {
+    return Optional.of(caller).filter(user -> !user.isEmpty());
   }
 
   public synchronized void end() {

@@ -52,6 +52,14 @@ public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry>, 
                   ticket.number(),
                   ticket.oldestPending(),
                   ticket.since());
+      default -> encodeOwn(entry);
+    };
+  }
+
+  /// Encodes any entry but a command of the application.
+  public static byte[] encodeOwn(ServiceEntry entry) {
+    return switch (entry) {
+      case ServiceEntry.Call call -> throw new IllegalArgumentException("a command: " + call);
       case ServiceEntry.Stamp(long wall) -> bytes(STAMP, new byte[0], wall);
       case ServiceEntry.ResetTime(long wall) -> bytes(RESET_TIME, new byte[0], wall);
       case ServiceEntry.RewindConsumers(long to) -> bytes(REWIND_CONSUMERS, new byte[0], to);

@@ -20,6 +20,7 @@ public final class LocalResults {
       case Outcome.Rejected(String message) -> throw new CommandRejectedException(message);
       case Outcome.Failed failed ->
           throw new ServiceFailedException(failed.message(), failed.cause());
+      case Outcome.KeyReused reused -> throw reused.toException();
       case Outcome.Forgotten() ->
           throw new ResultUnavailableException(
               "the command was applied, but the cluster no longer has its result");

@@ -1,5 +1,6 @@
 package dengine.machine.service;
 
+import dengine.api.InvalidRequestException;
 import org.jspecify.annotations.Nullable;
 
 /// How a command or a query of a service has ended.
@@ -28,4 +29,14 @@ public sealed interface Outcome {
 
   /// An earlier copy of a remote command was applied, and its result is no longer stored.
   record Forgotten() implements Outcome {}
+
+  /// The command's idempotency key belongs to another command.
+  record KeyReused() implements Outcome {
+
+    /// The exception for the caller.
+    public InvalidRequestException toException() {
+      return new InvalidRequestException(
+          "the idempotency key has been used for another command; use a new key for each command");
+    }
+  }
 }

@@ -21,14 +21,26 @@ public interface ServiceEndpoint<S, E> {
   /// @param json the command as it has arrived
   /// @param ticket null if the caller does not retry
   CompletableFuture<Outcome> submitRemote(
-      Object command, byte[] json, CallerTable.@Nullable Ticket ticket, Duration deadline);
+      Object command,
+      byte[] json,
+      CallerTable.@Nullable Ticket ticket,
+      Sender sender,
+      Duration deadline);
 
   /// Runs a query.
   ///
-  /// @param remote whether to encode the result
+  /// @param remoteUser empty for a remote caller without a user, and null for a local caller, whose
+  ///     result is not encoded
   CompletableFuture<Outcome> query(
-      Object query, boolean remote, ReadPolicy policy, Duration deadline);
+      Object query, @Nullable String remoteUser, ReadPolicy policy, Duration deadline);
 
   /// The number of the newest event, as a linearizable read finds it.
   CompletableFuture<Long> lastEvent(Duration deadline);
+
+  /// Reads a page of the pending timers, as a linearizable query.
+  CompletableFuture<Page<PendingTimer>> timers(
+      Page.Request page, boolean onlyFailed, Duration deadline);
+
+  /// Submits an entry about a consumer.
+  CompletableFuture<Outcome> submitOwn(ServiceEntry entry, Duration deadline);
 }

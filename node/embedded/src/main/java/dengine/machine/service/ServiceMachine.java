@@ -8,6 +8,7 @@ import dengine.machine.SimpleStateMachine;
 import dengine.machine.session.CallerTable;
 import dengine.machine.typed.Callbacks;
 import dengine.machine.typed.MemorySnapshot;
+import dengine.machine.typed.ResultHash;
 import dengine.machine.typed.TimedMachine;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -18,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -222,8 +224,7 @@ public final class ServiceMachine<S, E>
   private Outcome run(Object request, Function<Context<E>, @Nullable Object> function) {
     outcome = 0;
     Outcome ended = call(request, function);
-    long result =
-        ended instanceof Outcome.Value value ? types.hashResult(request, value.value()) : 0;
+    long result = ended instanceof Outcome.Value value ? ResultHash.of(value.value()) : 0;
     outcomes += mix(outcome, result);
     return ended;
   }
@@ -274,7 +275,7 @@ public final class ServiceMachine<S, E>
     var function = Objects.requireNonNull(types.parts.queries.get(query.getClass()));
     String name = query.getClass().getSimpleName();
     try (var unused = activity.calls.begin(RunningCalls.Kind.HANDLER, name, index)) {
-      Outcome outcome = new Outcome.Value(function.apply(state, query));
+      Outcome outcome = new Outcome.Value(function.apply(state, query, Optional.empty()));
       return remote ? types.forRemoteCaller(query, true, outcome) : outcome;
     } catch (CommandRejectedException rejection) {
       return ServiceTypes.rejected(rejection);
@@ -401,6 +402,7 @@ public final class ServiceMachine<S, E>
     callers.read(in);
     state = types.state.read(in);
     stateDigest = OptionalLong.empty();
+    rewound = true; // the snapshot may cover that entry
   }
 
   /// A release that has lost a kind of timer fails now, and not on all nodes when one is due.

@@ -5,6 +5,7 @@ import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
 import dengine.json.Json;
+import dengine.json.TypeGraph;
 import dengine.machine.Codec;
 import dengine.machine.Context;
 import dengine.machine.Service;
@@ -18,7 +19,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -199,16 +202,6 @@ public final class ServiceTypes<S, E> {
     return encode(resultFormat(command), result, "result");
   }
 
-  /// A hash of the result of a command; 0 if it cannot be encoded.
-  long hashResult(Object command, @Nullable Object result) {
-    try {
-      return result == null ? 0 : resultFormat(command).digest(result);
-    } catch (Throwable unsupported) {
-      Callbacks.requireSurvivable(unsupported);
-      return 0;
-    }
-  }
-
   /// Decodes the result of a command.
   public @Nullable Object decodeResult(Object command, byte[] json) throws IOException {
     return resultFormat(command).decodeResponse(json);
@@ -222,6 +215,24 @@ public final class ServiceTypes<S, E> {
   public boolean has(String request) {
     return Stream.concat(parts.commands.keySet().stream(), parts.queries.keySet().stream())
         .anyMatch(type -> type.getSimpleName().equals(request));
+  }
+
+  /// Describes the JSON of all commands, or of all queries.
+  public TypeGraph describe(boolean ofQueries) {
+    return (ofQueries ? queries : commands).describe();
+  }
+
+  /// Describes the JSON of each command's result or each query's, by the name of the request.
+  public Map<String, TypeGraph> describeResults(boolean ofQueries) {
+    Map<String, TypeGraph> results = new TreeMap<>();
+    (ofQueries ? queryResults : commandResults)
+        .forEach((type, format) -> results.put(type.getSimpleName(), format.describe()));
+    return results;
+  }
+
+  /// Describes the JSON of the events; empty if there are none.
+  public Optional<TypeGraph> describeEvents() {
+    return Optional.ofNullable(events).map(Json::describe);
   }
 
   /// Whether the service publishes events.

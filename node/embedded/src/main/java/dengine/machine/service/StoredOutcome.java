@@ -9,6 +9,7 @@ public final class StoredOutcome {
   private static final byte ENCODED = 1;
   private static final byte REJECTED = 2;
   private static final byte FAILED = 3;
+  private static final byte KEY_REUSED = 4;
 
   private StoredOutcome() {}
 
@@ -18,6 +19,7 @@ public final class StoredOutcome {
       case Outcome.Rejected(String why) -> bytes(REJECTED, why.getBytes(StandardCharsets.UTF_8));
       case Outcome.Failed failed ->
           bytes(FAILED, failed.message().getBytes(StandardCharsets.UTF_8));
+      case Outcome.KeyReused() -> bytes(KEY_REUSED, new byte[0]);
       default -> throw new IllegalArgumentException("never stored: " + outcome);
     };
   }
@@ -31,6 +33,7 @@ public final class StoredOutcome {
     return switch (stored[0]) {
       case ENCODED -> new Outcome.Encoded(content);
       case REJECTED -> new Outcome.Rejected(new String(content, StandardCharsets.UTF_8));
+      case KEY_REUSED -> new Outcome.KeyReused();
       default -> new Outcome.Failed(new String(content, StandardCharsets.UTF_8), null);
     };
   }

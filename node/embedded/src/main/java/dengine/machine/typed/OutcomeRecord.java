@@ -13,6 +13,7 @@ import java.util.TreeMap;
 /// @param sums the `sum` at each index from which a replay may start
 /// @param digest of the state at `digestIndex`, which is 0 if there is none
 /// @param wallMillis when it was written
+/// @param version the newest one that the release declares
 /// @param release describes the release of the application that wrote it
 record OutcomeRecord(
     long index,
@@ -23,16 +24,17 @@ record OutcomeRecord(
     long digestIndex,
     long digest,
     long wallMillis,
+    int version,
     byte[] release) {
 
   byte[] encode(long incarnation) {
     return MetaRecords.encode(
         incarnation,
-        7 * Long.BYTES + 1 + sums.size() * 2 * Long.BYTES + 1 + release.length,
+        7 * Long.BYTES + Integer.BYTES + 1 + sums.size() * 2 * Long.BYTES + 1 + release.length,
         out -> {
           out.putLong(index).putLong(term).putLong(time).putLong(sum).put((byte) sums.size());
           sums.forEach((at, before) -> out.putLong(at).putLong(before));
-          out.putLong(digestIndex).putLong(digest).putLong(wallMillis);
+          out.putLong(digestIndex).putLong(digest).putLong(wallMillis).putInt(version);
           out.put((byte) release.length).put(release);
         });
   }
@@ -52,6 +54,7 @@ record OutcomeRecord(
                 in.getLong(),
                 in.getLong(),
                 in.getLong(),
+                in.getInt(),
                 readRelease(in)));
   }
 

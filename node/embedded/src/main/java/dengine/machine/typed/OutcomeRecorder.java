@@ -43,6 +43,7 @@ final class OutcomeRecorder {
   private final Clock clock;
   private final FailureLog log;
   private final Supplier<OptionalLong> digests;
+  private final TypedApplication application;
   private final byte[] release;
   private final TreeMap<Long, Long> sums = new TreeMap<>(Map.of(0L, 0L));
   private long index;
@@ -68,12 +69,13 @@ final class OutcomeRecorder {
       Clock clock,
       FailureLog log,
       Supplier<OptionalLong> digests,
-      String release) {
+      TypedApplication application) {
+    this.application = application;
     this.storage = storage;
     this.clock = clock;
     this.log = log;
     this.digests = digests;
-    byte[] bytes = release.getBytes(StandardCharsets.UTF_8);
+    byte[] bytes = application.release().getBytes(StandardCharsets.UTF_8);
     this.release = Arrays.copyOf(bytes, Math.min(bytes.length, MAX_RELEASE_BYTES));
     this.creditedAt = clock.nanoTime();
   }
@@ -163,7 +165,16 @@ final class OutcomeRecorder {
     }
     var record =
         new OutcomeRecord(
-            index, term, time, sum, sums, digestIndex, digest, clock.wallMillis(), release);
+            index,
+            term,
+            time,
+            sum,
+            sums,
+            digestIndex,
+            digest,
+            clock.wallMillis(),
+            application.version(),
+            release);
     try {
       Thread.interrupted(); // a handler may have left the flag set, and that would close the file
       storage.meta().setOutcomeRecord(record.encode(storage.meta().incarnation()));
@@ -183,10 +194,16 @@ final class OutcomeRecorder {
             .meta()
             .outcomeRecord()
             .flatMap(bytes -> OutcomeRecord.decode(storage.meta().incarnation(), bytes))
-            .filter(it -> it.index() > from && replay.holds(it.index(), it.term(), it.time()))
+            .filter(it -> it.index() > from)
             .filter(it -> !Long.valueOf(it.sum()).equals(it.sums().get(from)))
             .orElse(null);
     if (stored == null) {
+      return;
+    }
+    if (!replay.holds(stored.index(), stored.term(), stored.time())) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=replay-not-checked detail=\"the log has lost entries that were applied\"");
       return;
     }
     String difference = difference(stored, replay);
@@ -213,12 +230,12 @@ final class OutcomeRecorder {
   private @Nullable String difference(OutcomeRecord stored, ApplicationCode.Replay replay) {
     Long storedBefore = stored.sums().get(index);
     long before = sum;
-    boolean sameState = true;
+    OptionalLong state = OptionalLong.empty();
     isChecking = true;
     try {
       if (stored.digestIndex() > index) {
         replay.upTo(stored.digestIndex());
-        sameState = digests.get().orElse(stored.digest()) == stored.digest();
+        state = digests.get();
       }
       replay.upTo(stored.index());
     } catch (StorageException ofLog) {
@@ -229,10 +246,18 @@ final class OutcomeRecorder {
           failure);
     }
     isChecking = false;
-    if (storedBefore != null && sum - before != stored.sum() - storedBefore) {
+    boolean sameState = state.orElse(stored.digest()) == stored.digest();
+    // A result may differ without harm, for example with the order of a HashMap.
+    boolean isProven =
+        sameState
+            && state.isPresent()
+            && stored.digestIndex() == stored.index()
+            && application.comparesState;
+    if (!isProven && storedBefore != null && sum - before != stored.sum() - storedBefore) {
       return "other results, exceptions, timers or events";
     }
-    return sameState ? null : "another state";
+    // A later release may have had more fields, and the cluster has never moved to its version.
+    return sameState || stored.version() > application.version() ? null : "another state";
   }
 
   private static boolean isAccepted(OutcomeRecord stored) {

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.ref.WeakReference;
+import java.lang.reflect.Constructor;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -106,8 +107,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
 
   /// Records the outcomes of commands in a node's storage. Called before the node starts.
   public void recordIn(StorageEngine storage, Clock clock) {
-    application.recorder =
-        new OutcomeRecorder(storage, clock, log, this::digest, application.release());
+    application.recorder = new OutcomeRecorder(storage, clock, log, this::digest, application);
   }
 
   @Override
@@ -314,27 +314,29 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
     MemorySnapshot snapshot = new MemorySnapshot();
     current().save(snapshot);
     OptionalLong saved = digest();
-    boolean isLoaded = !shared && trials.fits(snapshot.size());
-    if (isLoaded) {
-      requireLoadable(snapshot, saved);
-    } else if (shared) {
-      trials.warn("the factory returns a single instance; let it create new ones");
-    }
+    boolean isLoaded = trials.fits(snapshot.size()) && loadsOnTrial(snapshot, saved);
     if (snapshot.size() == 0 && application.isStopping && !(isLoaded && saved.isPresent())) {
       throw new IllegalStateException("save() wrote nothing; does it flush?");
     }
     return snapshot;
   }
 
-  /// Holds the lock, so that a correct `load` does no harm even if the instances share state,
-  /// against the rules.
-  private void requireLoadable(MemorySnapshot snapshot, OptionalLong saved) {
+  /// Returns false if the trial says nothing. It holds the lock, so that a correct `load` does no
+  /// harm even if the instances share state, against the rules.
+  private boolean loadsOnTrial(MemorySnapshot snapshot, OptionalLong saved) {
     String problem = "load() does not restore what save() wrote (%s); does save() flush?";
     OptionalLong loaded;
     lockForWriting();
     try {
-      loaded = Callbacks.digest(load(snapshot.reader())::digest, log);
+      SimpleStateMachine<?, ?> trial = shared ? anotherInstance() : create();
+      trial.setVersion(version);
+      trial.load(snapshot.reader());
+      loaded = Callbacks.digest(trial::digest, log);
     } catch (Exception failure) {
+      if (shared && !(failure instanceof IOException)) {
+        trials.warn("the factory returns a single instance; let it create new ones");
+        return false;
+      }
       throw new IllegalStateException(problem.formatted(failure), failure);
     } finally {
       lock.writeLock().unlock();
@@ -342,6 +344,14 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
     if (saved.isPresent() && !loaded.equals(saved)) {
       throw new IllegalStateException(problem.formatted("the digest differs"));
     }
+    return true;
+  }
+
+  /// Unlike a bean, this instance may lack its dependencies.
+  private SimpleStateMachine<?, ?> anotherInstance() throws ReflectiveOperationException {
+    Constructor<?> constructor = prototype.getClass().getDeclaredConstructor();
+    boolean unused = constructor.trySetAccessible();
+    return (SimpleStateMachine<?, ?>) constructor.newInstance();
   }
 
   /// Starts again from the initial state, after a replay that was only a check.

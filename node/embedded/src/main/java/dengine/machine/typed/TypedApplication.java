@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.CodeSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +45,10 @@ final class TypedApplication implements ApplicationCode {
     this.codec = codec instanceof DescribedCodec described ? described : null;
   }
 
+  int version() {
+    return prototype.newestVersion();
+  }
+
   /// Describes the application's release, as well as its classes can tell.
   String release() {
     Class<?> code = prototype instanceof TimedMachine timed ? timed.code() : prototype.getClass();
@@ -61,20 +64,9 @@ final class TypedApplication implements ApplicationCode {
     return String.join(", ", parts);
   }
 
-  /// A hash of the outcome of a simple machine's command. Most classes have no hash code that is
-  /// the same in every process, so only plain values count.
+  /// A hash of the outcome of a simple machine's command.
   static long hash(long index, @Nullable Object result) {
-    long outcome =
-        switch (result) {
-          case null -> 0;
-          case TypedAdapter.Failure unused -> -1;
-          case String text -> text.hashCode();
-          case Boolean flag -> flag.hashCode();
-          case Enum<?> constant -> constant.name().hashCode();
-          case Number number -> Double.hashCode(number.doubleValue()) * 31L + number.longValue();
-          case byte[] bytes -> Arrays.hashCode(bytes);
-          default -> 0;
-        };
+    long outcome = result instanceof TypedAdapter.Failure ? -1 : ResultHash.of(result);
     return Long.rotateLeft((outcome + 1) * 0x9e3779b97f4a7c15L + index, 29) * 0xbf58476d1ce4e5b9L;
   }
 

@@ -13,6 +13,7 @@ import dengine.grpc.admin.MemberStatuses;
 import dengine.grpc.auth.AuditLog;
 import dengine.grpc.auth.HttpCallers;
 import dengine.grpc.call.ServiceActivity;
+import dengine.grpc.service.ServiceGateway;
 import dengine.kv.KeyValueStore;
 import dengine.operations.http.HttpEndpoints;
 import dengine.operations.http.HttpPost;
@@ -48,6 +49,7 @@ public final class ClusterPage {
           "overview",
           "page",
           "routes",
+          "services",
           "tree",
           "value");
 
@@ -81,13 +83,17 @@ public final class ClusterPage {
   }
 
   /// Registers the routes.
-  public void register(HttpEndpoints http) {
+  ///
+  /// @param services empty if the console does not show any
+  public void register(HttpEndpoints http, Optional<ServiceGateway> services) {
     HttpReply page = file("page.html", "text/html; charset=utf-8");
     http.serve("/", query -> visitors.admit(query, unused -> page));
     serve(http, "page.css", "text/css; charset=utf-8");
     serve(http, "icon.svg", "image/svg+xml");
     MODULES.forEach(name -> serve(http, name + ".js", "text/javascript; charset=utf-8"));
-    http.serve("/ui/members", query -> json(query, this::status));
+    http.serve(
+        "/ui/members", query -> json(query, visitor -> status(visitor, services.isPresent())));
+    services.map(ServicePages::new).ifPresent(pages -> registerServices(http, pages));
     if (showsKeys) {
       registerKeys(http, keys.orElseThrow().store());
     }
@@ -107,11 +113,20 @@ public final class ClusterPage {
     post(http, "/ui/delete", KeyEdits::delete);
   }
 
-  private JsonObject status(Visitor visitor) {
+  private void registerServices(HttpEndpoints http, ServicePages pages) {
+    http.serve("/ui/services", query -> json(query, pages::list));
+    get(http, "/ui/rows", pages::rows);
+    get(http, "/ui/timers", pages::timers);
+    get(http, "/ui/events", pages::events);
+    List.of("/ui/rows", "/ui/timers", "/ui/events").forEach(http::limitDownloads);
+  }
+
+  private JsonObject status(Visitor visitor, boolean showsServices) {
     JsonObject json = members.json(visitor);
     AccessList.addPermissions(json, visitor);
     json.addProperty("hasStore", keys.isPresent());
     json.addProperty("showsKeys", showsKeys);
+    json.addProperty("showsServices", showsServices);
     json.addProperty("maxValueBytes", HttpPost.MAX_BODY_BYTES);
     if (visitor.rules().mayMonitor(visitor.caller())) {
       ServiceActivity served = activity.get();

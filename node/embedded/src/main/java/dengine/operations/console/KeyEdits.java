@@ -78,13 +78,7 @@ final class KeyEdits {
   /// set a custom header after a CORS preflight, which this server never grants. The other headers
   /// cover proxies that do grant it; browsers omit `Sec-Fetch-Site` over plain HTTP.
   private static boolean isSameOrigin(HttpPost post) {
-    if (!post.headers().containsKey("x-dengine-console")) {
-      return false;
-    }
-    String site = post.headers().get("sec-fetch-site");
-    String origin = post.headers().get("origin");
-    return site != null
-        ? site.equals("same-origin")
-        : origin == null || origin.endsWith("://" + post.query().host());
+    return post.query().headers().containsKey("x-dengine-console")
+        && !post.query().isFromOtherOrigin();
   }
 }

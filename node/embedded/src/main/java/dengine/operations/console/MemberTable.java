@@ -173,6 +173,10 @@ final class MemberTable {
         Wire.strings(
             Stream.concat(
                 status.getWarningsList().stream(), status.getConfigWarningsList().stream())));
+    json.add("serviceProblems", Wire.strings(status.getServiceProblemsList().stream()));
+    JsonArray commands = new JsonArray();
+    status.getCommandsList().forEach(count -> commands.add(Wire.message(count)));
+    json.add("commands", commands);
     BackupSummary.of(status)
         .filter(BackupSummary::isScheduled)
         .ifPresent(

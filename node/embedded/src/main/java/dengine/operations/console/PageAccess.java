@@ -10,7 +10,6 @@ import dengine.operations.http.HttpQuery;
 import dengine.operations.http.HttpReply;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /// Controls access to the web console. With authentication, the browser asks for a name and
 /// password, and the console shows what that user may read. Without it, anyone can see the members,
@@ -21,11 +20,6 @@ import java.util.regex.Pattern;
 ///     need a certificate, which browsers are not asked for
 record PageAccess(Optional<StoreAccess> keys, HttpCallers callers, boolean hidesKeys) {
 
-  /// How a browser on this machine calls a server here. Any other name may be one that a foreign
-  /// page has led to this address, to read what only this machine may see.
-  private static final Pattern THIS_MACHINE =
-      Pattern.compile("(localhost|127(\\.\\d+){3}|\\[::1])(:\\d+)?", Pattern.CASE_INSENSITIVE);
-
   /// Serves the page to users who may see it, and asks others to authenticate.
   HttpReply admit(HttpQuery query, Function<Visitor, HttpReply> page) {
     if (keys.filter(store -> !store.users().hasCaughtUp()).isPresent()) {
@@ -34,11 +28,7 @@ record PageAccess(Optional<StoreAccess> keys, HttpCallers callers, boolean hides
     String origin = query.client().getHostAddress();
     AccessRules rules = callers.rules();
     if (!rules.isEnabled()) {
-      boolean seesKeys =
-          keys.isPresent()
-              && !hidesKeys
-              && query.client().isLoopbackAddress()
-              && THIS_MACHINE.matcher(query.host()).matches();
+      boolean seesKeys = !hidesKeys && query.isLocal();
       return page.apply(
           new Visitor(Caller.NOBODY, rules, origin, pipeline(Caller.NOBODY, origin), seesKeys));
     }

@@ -19,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 
@@ -43,8 +44,13 @@ record Visitor(
 
   /// Runs a request, through the leader if it needs one, and waits for its result.
   <T> T run(Request<T> request) {
+    return await(pipeline.orElseThrow().viaLeader().submit(request));
+  }
+
+  /// Waits for a call, and throws its failure unwrapped.
+  static <T> T await(CompletableFuture<T> call) {
     try {
-      return pipeline.orElseThrow().viaLeader().submit(request).join();
+      return call.join();
     } catch (CompletionException failure) {
       throw failure.getCause() instanceof DEngineException known ? known : failure;
     }

@@ -4,11 +4,16 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import dengine.api.Bytes;
 import dengine.api.Entry;
 import dengine.api.InvalidRequestException;
 import dengine.operations.http.HttpQuery;
 import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.stream.Stream;
 
 /// How the console's requests and responses encode data. Keys and values are URL-safe Base64.
@@ -60,5 +65,31 @@ final class Wire {
 
   static JsonArray strings(Stream<String> texts) {
     return array(texts.map(JsonPrimitive::new));
+  }
+
+  /// A message with all its fields, by their names in JSON. Bytes are hexadecimal.
+  static JsonObject message(Message message) {
+    JsonObject json = new JsonObject();
+    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+      if (!field.hasPresence() || message.hasField(field)) {
+        json.add(field.getJsonName(), field(message.getField(field)));
+      }
+    }
+    return json;
+  }
+
+  private static JsonElement field(Object value) {
+    return switch (value) {
+      case Message nested -> message(nested);
+      case List<?> all -> {
+        JsonArray array = new JsonArray();
+        all.forEach(one -> array.add(field(one)));
+        yield array;
+      }
+      case ByteString bytes -> new JsonPrimitive(HexFormat.of().formatHex(bytes.toByteArray()));
+      case Number number -> new JsonPrimitive(number);
+      case Boolean flag -> new JsonPrimitive(flag);
+      default -> new JsonPrimitive(value.toString());
+    };
   }
 }

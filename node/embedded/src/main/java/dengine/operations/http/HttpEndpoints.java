@@ -22,11 +22,13 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObjectAggregator;
+import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
@@ -92,7 +94,7 @@ public final class HttpEndpoints implements AutoCloseable {
   private final ExecutorService threads;
   private final Map<String, Function<HttpQuery, HttpReply>> sources = new ConcurrentSkipListMap<>();
   private final Map<String, Function<HttpPost, HttpReply>> actions = new ConcurrentSkipListMap<>();
-  private final Semaphore uploads = new Semaphore(UploadLimit.SLOTS);
+  private final Semaphore uploads = new Semaphore(UploadLimit.MAX_BYTES);
   private final Set<String> largePaths = ConcurrentHashMap.newKeySet();
   private final Semaphore downloads = new Semaphore(MAX_DOWNLOADS);
   private final ConnectionLimit connections = new ConnectionLimit(MAX_CONNECTIONS);
@@ -327,7 +329,7 @@ public final class HttpEndpoints implements AutoCloseable {
         String available = "available paths: " + String.join(" ", sources.keySet()) + "\n";
         send(context, method, HttpReply.text(404, available));
       } else if (action != null && method.equals(HttpMethod.POST)) {
-        HttpPost post = post(query, request);
+        HttpPost post = new HttpPost(query, Bytes.wrap(ByteBufUtil.getBytes(request.content())));
         threads.execute(() -> sendUnlessClosed(context, method, ask(post, action)));
       } else if (source != null
           && (method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD))) {
@@ -351,20 +353,17 @@ public final class HttpEndpoints implements AutoCloseable {
       QueryStringDecoder uri = new QueryStringDecoder(request.uri());
       Map<String, String> parameters = new HashMap<>();
       uri.parameters().forEach((name, values) -> parameters.put(name, values.getFirst()));
+      Map<String, String> headers = new HashMap<>();
+      request
+          .headers()
+          .forEach(one -> headers.put(one.getKey().toLowerCase(Locale.ROOT), one.getValue()));
       return new HttpQuery(
           uri.path(),
           parameters,
           Optional.ofNullable(request.headers().get(HttpHeaderNames.AUTHORIZATION)),
           request.headers().get(HttpHeaderNames.HOST, ""),
-          ((InetSocketAddress) context.channel().remoteAddress()).getAddress());
-    }
-
-    private static HttpPost post(HttpQuery query, FullHttpRequest request) {
-      Map<String, String> headers = new HashMap<>();
-      request
-          .headers()
-          .forEach(one -> headers.put(one.getKey().toLowerCase(Locale.ROOT), one.getValue()));
-      return new HttpPost(query, headers, Bytes.wrap(ByteBufUtil.getBytes(request.content())));
+          ((InetSocketAddress) context.channel().remoteAddress()).getAddress(),
+          headers);
     }
 
     private static <Q> HttpReply ask(Q query, Function<Q, HttpReply> source) {
@@ -378,14 +377,37 @@ public final class HttpEndpoints implements AutoCloseable {
 
     private void sendUnlessClosed(
         ChannelHandlerContext context, HttpMethod method, HttpReply reply) {
+      if (reply.rest() != null) {
+        HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
+        addHeaders(head, reply);
+        new HttpStream(context, task -> runUnlessClosed(context, task))
+            .send(head, reply, method.equals(HttpMethod.HEAD));
+      } else {
+        var unused = runUnlessClosed(context, () -> send(context, method, reply));
+      }
+    }
+
+    private boolean runUnlessClosed(ChannelHandlerContext context, Runnable task) {
       handOver.lock();
       try {
         if (!closed) {
-          context.executor().execute(() -> send(context, method, reply));
+          context.executor().execute(task);
         }
+        return !closed;
       } finally {
         handOver.unlock();
       }
+    }
+
+    private static void addHeaders(HttpResponse response, HttpReply reply) {
+      response
+          .headers()
+          .set(HttpHeaderNames.CONTENT_TYPE, reply.type())
+          .set(HttpHeaderNames.CACHE_CONTROL, "no-store")
+          // Browsers load nothing from elsewhere, and show no page of this node inside another one.
+          .set(HttpHeaderNames.CONTENT_SECURITY_POLICY, ONLY_FROM_HERE)
+          .set("x-content-type-options", "nosniff");
+      reply.headers().forEach(response.headers()::set);
     }
 
     private void send(ChannelHandlerContext context, HttpMethod method, HttpReply reply) {
@@ -396,14 +418,8 @@ public final class HttpEndpoints implements AutoCloseable {
               HttpVersion.HTTP_1_1,
               HttpResponseStatus.valueOf(reply.status()),
               bodiless ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body));
-      response
-          .headers()
-          .set(HttpHeaderNames.CONTENT_TYPE, reply.type())
-          .set(HttpHeaderNames.CACHE_CONTROL, "no-store")
-          // Browsers load nothing from elsewhere, and show no page of this node inside another one.
-          .set(HttpHeaderNames.CONTENT_SECURITY_POLICY, ONLY_FROM_HERE)
-          .set("x-content-type-options", "nosniff")
-          .set(HttpHeaderNames.CONTENT_LENGTH, body.length);
+      addHeaders(response, reply);
+      response.headers().set(HttpHeaderNames.CONTENT_LENGTH, body.length);
       if (reply.status() == HttpResponseStatus.METHOD_NOT_ALLOWED.code()) {
         response.headers().set(HttpHeaderNames.ALLOW, allowed);
       } else if (reply.status() == UNAUTHORIZED) {

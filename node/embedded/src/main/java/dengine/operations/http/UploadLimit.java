@@ -7,27 +7,31 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import java.util.concurrent.Semaphore;
 
-/// Bounds the memory of request bodies, which arrive before their sender is authenticated. A large
-/// body needs one of a few slots, and its connection closes after the response to free the slot.
+/// Bounds the memory of request bodies, which arrive before their sender is authenticated. Large
+/// bodies share a budget, and their connections close after the response to free their part.
 /// Runs on the connection's thread.
 final class UploadLimit extends ChannelInboundHandlerAdapter {
 
-  static final int SLOTS = 4;
+  static final int MAX_BYTES = 4 * HttpPost.MAX_BODY_BYTES;
   private static final int SMALL_BODY_BYTES = 8192;
 
-  private final Semaphore slots;
+  private final Semaphore budget;
 
-  /// @param slots shared by all connections of a port
-  UploadLimit(Semaphore slots) {
-    this.slots = slots;
+  /// @param budget has a permit for each byte; shared by all connections of a port
+  UploadLimit(Semaphore budget) {
+    this.budget = budget;
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof HttpRequest request && mayBeLarge(request)) {
       HttpUtil.setKeepAlive(request, false);
-      if (request.method().equals(HttpMethod.POST) && slots.tryAcquire()) {
-        var unused = context.channel().closeFuture().addListener(done -> slots.release());
+      int bytes =
+          HttpUtil.isTransferEncodingChunked(request)
+              ? HttpPost.MAX_BODY_BYTES
+              : Math.clamp(HttpUtil.getContentLength(request, 0L), 0, HttpPost.MAX_BODY_BYTES);
+      if (request.method().equals(HttpMethod.POST) && budget.tryAcquire(bytes)) {
+        var unused = context.channel().closeFuture().addListener(done -> budget.release(bytes));
       } else {
         // Makes the aggregator respond with 413 and discard the body.
         HttpUtil.setContentLength(request, Long.MAX_VALUE);

@@ -185,6 +185,16 @@ public record ServerConfig(
     return value(Settings.CONSOLE_KEYS).orElseThrow();
   }
 
+  /// The setting `monitoring.service_tools`.
+  public boolean serviceTools() {
+    return value(Settings.SERVICE_TOOLS).orElseThrow();
+  }
+
+  /// The setting `monitoring.service_api`.
+  public boolean serviceApi() {
+    return value(Settings.SERVICE_API).orElseThrow();
+  }
+
   /// The setting `monitoring.slow_request_threshold`.
   public Duration slowRequestThreshold() {
     return value(Settings.SLOW_REQUEST).orElseThrow();

@@ -454,6 +454,19 @@ final class Settings {
           "monitoring.console_keys",
           true,
           "whether the web console has its pages for keys, values, leases, locks and users");
+  static final Setting<Boolean> SERVICE_TOOLS =
+      flag(
+          "monitoring.service_tools",
+          false,
+          "whether `dengine service` and the web console may look into the node's services, and"
+              + " administrators may intervene");
+  static final Setting<Boolean> SERVICE_API =
+      flag(
+          "monitoring.service_api",
+          false,
+          "whether http_address accepts the commands and queries of the node's services, and"
+              + " streams"
+              + " their events");
   static final Setting<Duration> SLOW_REQUEST =
       setting(
           "monitoring.slow_request_threshold",

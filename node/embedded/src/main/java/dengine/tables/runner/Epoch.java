@@ -3,10 +3,12 @@ package dengine.tables.runner;
 import dengine.api.service.CommandRejectedException;
 import dengine.kv.rows.RowBatch;
 import dengine.machine.service.CallContext;
-import dengine.machine.service.EntryCodec;
 import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMachine;
 import dengine.machine.service.ServiceMonitor;
+import dengine.machine.service.ServiceTypes;
+import dengine.machine.service.Timer;
 import dengine.tables.guard.Overrun;
 import dengine.tables.schema.Compatibility;
 import dengine.tables.schema.Schema;
@@ -43,6 +45,7 @@ final class Epoch<S, E> {
   private final CallerRows callers;
   private final FeedRows feed;
   private final TimerRows timers;
+  private final KeyRows keys;
   private final boolean keepsUnknown;
 
   /// Why this release runs no commands; null if it does.
@@ -80,6 +83,7 @@ final class Epoch<S, E> {
     this.callers = new CallerRows(rows, header, capacities.callers());
     this.feed = new FeedRows(rows, header);
     this.timers = new TimerRows(rows, header);
+    this.keys = new KeyRows(rows);
     Schema stored = Schema.decode(rows.layer.get(Keys.of(Keys.SCHEMA)));
     Compatibility compatibility = service.compatibility(stored);
     this.keepsUnknown = compatibility.lacksAnything();
@@ -102,6 +106,7 @@ final class Epoch<S, E> {
     appliedIndex = host.appliedIndex();
     freeBytes = host.freeBytes() - growthInFlight;
     limitBytes = host.capacity().limitBytes();
+    keys.dropExpired(clock.atLeast(parts.clock().nanoTime()));
   }
 
   /// Events and results are not rejected on a full cluster, so a small quota limits them further.
@@ -110,18 +115,54 @@ final class Epoch<S, E> {
   }
 
   /// Responds to a request that needs no handler, and returns whether it is one.
-  boolean respondsWithoutHandler(Request request) {
+  boolean respondsWithoutHandler(Request request, Payload payload, long now) {
     Outcome outcome = callers.earlierOutcome(request.ticket());
-    if (outcome == null && EntryCodec.isAboutConsumer(request.payload())) {
-      feed.apply(EntryCodec.consumerEntry(request.payload()));
-      outcome = new Outcome.Encoded(new byte[0]);
+    if (outcome == null) {
+      outcome = withoutHandler(payload, now);
+      if (outcome == null) {
+        return false;
+      }
       callers.add(request.ticket(), outcome, appliedIndex);
     }
-    if (outcome != null) {
-      rows.open.calls++;
-      rows.open.responses.add(new Batch.Response(request, outcome));
+    rows.open.calls++;
+    rows.open.responses.add(new Batch.Response(request, outcome));
+    return true;
+  }
+
+  private @Nullable Outcome withoutHandler(Payload payload, long now) {
+    switch (payload) {
+      case Payload.Call call -> {
+        KeyRows.Stored earlier = keys.find(call.key());
+        if (earlier == null) {
+          return null;
+        }
+        return earlier.fingerprint() == call.fingerprint()
+            ? earlier.outcome()
+            : new Outcome.KeyReused();
+      }
+      case Payload.OfConsumer(ServiceEntry entry) -> feed.apply(entry);
+      case Payload.OfTimer(String timerId, boolean retries) -> {
+        TimerRows.Stored failed = timers.find(timerId);
+        if (failed == null || failed.failures() == 0) {
+          return new Outcome.Rejected("there is no failed timer with this id");
+        }
+        var due = new Timer(timerId, false, clock.atLeast(now), failed.timer().json());
+        replaceTimer(timerId, retries ? new TimerRows.Stored(due, failed.failures()) : null);
+      }
     }
-    return outcome != null;
+    return new Outcome.Encoded(new byte[0]);
+  }
+
+  private void replaceTimer(String timerId, TimerRows.@Nullable Stored next) {
+    Layer writes = new Layer(rows.layer, false);
+    TimerRows.Changes changes = timers.change(writes);
+    if (next == null) {
+      changes.cancel(timerId);
+    } else {
+      changes.set(next);
+    }
+    writes.writes().forEach(rows::add);
+    changes.commit();
   }
 
   /// A timer that is due; null if there is none.
@@ -159,12 +200,21 @@ final class Epoch<S, E> {
   }
 
   /// Creates the call for a [Request] or a timer.
-  HandlerCall<S, E> call(Object source, long now, Consumer<@Nullable Overrun> onAbandoned) {
+  HandlerCall<S, E> call(
+      Object source,
+      Payload.@Nullable Call command,
+      long now,
+      Consumer<@Nullable Overrun> onAbandoned) {
     rows.open.calls++;
     var context =
         new CallContext<>(service.types(), ++index, clock.atMost(now), header.timeOfDay, 1);
     return new HandlerCall<>(
-        service, source, CallRows.ofCommand(rows.layer, keepsUnknown), context, onAbandoned);
+        service,
+        source,
+        command,
+        CallRows.ofCommand(rows.layer, keepsUnknown),
+        context,
+        onAbandoned);
   }
 
   /// Adds the effects of a call to the open batch, or its failure.
@@ -182,7 +232,16 @@ final class Epoch<S, E> {
     Throwable problem = failure == null ? thrown : failure;
     Reply.Rejected rejection = null;
     try {
-      rejection = problem == null ? takeEffect(call) : null;
+      if (problem == null) {
+        rejection = takeEffect(call, now);
+      } else if (problem instanceof CommandRejectedException declined) {
+        // A bug is not kept, so that a retry can succeed once it is fixed.
+        List<RowBatch.Write> kept = keyWrites(call, ServiceTypes.rejected(declined), now);
+        rejection = claimSpace(call, KeyRows.growth(kept));
+        if (rejection == null) {
+          kept.forEach(rows::add);
+        }
+      }
     } catch (TooLargeException tooLarge) {
       problem = tooLarge;
     }
@@ -199,7 +258,8 @@ final class Epoch<S, E> {
   }
 
   /// Returns why the call has no effect; null if it has.
-  private Reply.@Nullable Rejected takeEffect(HandlerCall<S, E> call) throws TooLargeException {
+  private Reply.@Nullable Rejected takeEffect(HandlerCall<S, E> call, long now)
+      throws TooLargeException {
     if (call.invalid != null) {
       return new Reply.Rejected(
           Reply.Reason.INVALID,
@@ -219,9 +279,32 @@ final class Epoch<S, E> {
         case CallContext.Cancel cancel -> timerChanges.cancel(cancel.id());
       }
     }
+    List<RowBatch.Write> kept = keyWrites(call, new Outcome.Encoded(call.result), now);
+    kept.forEach(writes::put);
     requireFits(writes, events, call.result);
-    long growth = call.rows.growth() + timerChanges.growth();
-    if (growth > 0 && growth > freeBytes - Math.max(0, rows.open.growth)) {
+    Reply.Rejected full =
+        claimSpace(call, call.rows.growth() + timerChanges.growth() + KeyRows.growth(kept));
+    if (full == null) {
+      writes.writes().forEach(rows::add);
+      timerChanges.commit();
+      events.forEach(feed::add);
+    }
+    return full;
+  }
+
+  private List<RowBatch.Write> keyWrites(HandlerCall<S, E> call, Outcome outcome, long now) {
+    return call.command == null
+        ? List.of()
+        : keys.writesFor(call.command, outcome, clock.atMost(now));
+  }
+
+  /// Returns the rejection if the quota does not permit the growth.
+  private Reply.@Nullable Rejected claimSpace(HandlerCall<S, E> call, long growth) {
+    boolean fits = growth <= 0 || growth <= freeBytes - Math.max(0, rows.open.growth);
+    if (growth > 0) {
+      monitor.outOfQuota(!fits);
+    }
+    if (!fits) {
       return new Reply.Rejected(
           Reply.Reason.QUOTA,
           ("%s needs %d more bytes, but the cluster's data has reached its limit; delete data, or"
@@ -229,9 +312,6 @@ final class Epoch<S, E> {
               .formatted(call.name(), growth));
     }
     rows.open.growth += growth;
-    writes.writes().forEach(rows::add);
-    timerChanges.commit();
-    events.forEach(feed::add);
     return null;
   }
 
@@ -274,11 +354,8 @@ final class Epoch<S, E> {
     }
     monitor.failed(call.name());
     parts.report("timer-failed", "request=" + call.name() + " detail=\"it is retried\"", problem);
-    Layer writes = new Layer(rows.layer, false);
-    TimerRows.Changes changes = timers.change(writes);
-    changes.set(Objects.requireNonNull(call.timer).retried(clock.atMost(now)));
-    writes.writes().forEach(rows::add);
-    changes.commit();
+    TimerRows.Stored retried = Objects.requireNonNull(call.timer).retried(clock.atMost(now));
+    replaceTimer(retried.timer().id(), retried);
   }
 
   /// Completes the open batch, and opens the next one.

@@ -20,6 +20,9 @@ final class HandlerCall<S, E> implements Watchdog.Call {
   /// Null for a timer.
   final @Nullable Request request;
 
+  /// Null for a timer.
+  final Payload.@Nullable Call command;
+
   /// Null for a command.
   final TimerRows.@Nullable Stored timer;
 
@@ -37,16 +40,20 @@ final class HandlerCall<S, E> implements Watchdog.Call {
   byte[] result = {};
 
   /// @param source a [Request] or a [TimerRows.Stored]
+  /// @param command the request's payload
   HandlerCall(
       Definition<S, E> service,
       Object source,
+      Payload.@Nullable Call command,
       CallRows rows,
       CallContext<E> context,
       Consumer<@Nullable Overrun> onAbandoned) {
     this.service = service;
-    this.request = source instanceof Request command ? command : null;
+    this.request = source instanceof Request asked ? asked : null;
+    this.command = command;
+    context.setCaller(command == null ? "" : command.user());
     this.timer = source instanceof TimerRows.Stored stored ? stored : null;
-    this.json = request != null ? request.payload() : Objects.requireNonNull(timer).timer().json();
+    this.json = command != null ? command.json() : Objects.requireNonNull(timer).timer().json();
     this.rows = rows;
     this.context = context;
     this.onAbandoned = onAbandoned;
@@ -71,15 +78,15 @@ final class HandlerCall<S, E> implements Watchdog.Call {
 
   private void runCommand() {
     ServiceTypes<S, E> types = service.types();
-    Object command;
+    Object parsed;
     try {
-      command = types.parseCommand(json);
+      parsed = types.parseCommand(json);
     } catch (InvalidRequestException unknown) {
       invalid = unknown;
       return;
     }
-    var handler = Objects.requireNonNull(types.parts.commands.get(command.getClass()));
-    result = types.encodeResult(command, handler.apply(state(), command, context));
+    var handler = Objects.requireNonNull(types.parts.commands.get(parsed.getClass()));
+    result = types.encodeResult(parsed, handler.apply(state(), parsed, context));
   }
 
   private void runTimer() {

@@ -254,7 +254,7 @@ public final class Runner<S, E> {
     for (long now = start; more && hasRoom() && now - start < MAX_ROUND_NANOS; ) {
       TimerRows.Stored timer = running.dueTimer(now);
       if (timer != null) {
-        run(running, running.call(timer, now, onAbandoned));
+        run(running, running.call(timer, null, now, onAbandoned));
         now = clock.nanoTime();
       }
       current = hasRoom() ? queue.poll(now) : null;
@@ -276,8 +276,11 @@ public final class Runner<S, E> {
       request.replyTo().accept(new Reply.Rejected(Reply.Reason.INVALID, why));
     } else if (now - request.deadline() >= 0) {
       request.replyTo().accept(Reply.NOT_RUN);
-    } else if (!running.respondsWithoutHandler(request)) {
-      run(running, running.call(request, now, onAbandoned));
+    } else {
+      Payload payload = Payload.decode(request.payload());
+      if (!running.respondsWithoutHandler(request, payload, now)) {
+        run(running, running.call(request, (Payload.Call) payload, now, onAbandoned));
+      }
     }
     current = null;
   }

@@ -1,11 +1,14 @@
 package dengine.tables.runner;
 
 import dengine.kv.rows.RowBatch.Write;
+import dengine.machine.service.Page;
+import dengine.machine.service.PendingTimer;
 import dengine.machine.service.Timer;
 import dengine.tables.schema.KeyFormat;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.Keys;
 import dengine.tables.state.Layer;
+import dengine.tables.state.RowReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -14,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Stores a service's pending timers, each as `byWallClock:1 due:8 failures:4 json` and with an
 /// empty row in the order of due times. Owned by the runner.
-final class TimerRows {
+public final class TimerRows {
 
   private static final byte[] NOTHING = {};
   private static final int HEADER_BYTES = 1 + Long.BYTES + Integer.BYTES;
@@ -65,6 +68,33 @@ final class TimerRows {
     int idAt = prefix.length + Long.BYTES;
     String id = new String(first.key, idAt, first.key.length - idAt, StandardCharsets.UTF_8);
     return decode(id, Objects.requireNonNull(rows.layer.get(key(id))));
+  }
+
+  /// The timer with this id; null if there is none.
+  @Nullable Stored find(String id) {
+    byte[] row = rows.layer.get(key(id));
+    return row == null ? null : decode(id, row);
+  }
+
+  /// Reads a page of the timers in any node's store.
+  public static Page<PendingTimer> page(
+      RowReader stored,
+      Page.Request request,
+      boolean onlyFailed,
+      long clusterTime,
+      long timeOfDay) {
+    Page.Builder<PendingTimer> page = new Page.Builder<>(request);
+    byte[] prefix = Keys.of(Keys.TIMER);
+    stored.forEach(
+        Keys.concat(prefix, request.from()),
+        Keys.endOf(prefix),
+        (key, row) -> {
+          byte[] id = Arrays.copyOfRange(key, prefix.length, key.length);
+          Stored one = decode(new String(id, StandardCharsets.UTF_8), row);
+          var timer = PendingTimer.of(one.timer, one.failures, clusterTime, timeOfDay);
+          return page.add(id, onlyFailed && one.failures == 0 ? null : timer, row.length);
+        });
+    return page.build();
   }
 
   private static byte[] key(String id) {

@@ -65,7 +65,7 @@ public final class StateType<S> {
     var conversions = parts.conversions().stream().filter(it -> it.table().equals(name)).toList();
     var rows = new RowFormat(name, arguments[arguments.length - 1], conversions, parts.names());
     rows.describe(stored, paths);
-    return new TableType(name, stored, keys, rows);
+    return new TableType(name, stored, keys, keys == null ? Void.class : arguments[0], rows);
   }
 
   /// The record that the application has declared.

@@ -1,5 +1,6 @@
 package dengine.tables.schema;
 
+import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
 /// A table or a cell of a service's state.
@@ -7,4 +8,5 @@ import org.jspecify.annotations.Nullable;
 /// @param name of the state's component
 /// @param storedName differs from `name` if the table was renamed
 /// @param keys null for a cell
-public record TableType(String name, String storedName, @Nullable KeyFormat keys, RowFormat rows) {}
+public record TableType(
+    String name, String storedName, @Nullable KeyFormat keys, Type keyType, RowFormat rows) {}

@@ -33,6 +33,12 @@ public final class Keys {
   /// `id`: a timer.
   public static final byte TIMER = 't';
 
+  /// The outcome of a command with an idempotency key.
+  public static final byte KEY = 'k';
+
+  /// An empty row for each of those, in the order in which they expire.
+  public static final byte KEY_EXPIRY = 'x';
+
   /// The order of keys.
   public static final Comparator<byte[]> ORDER = Arrays::compareUnsigned;
 

@@ -25,6 +25,8 @@ function problems({hasLeader, alarms, members}) {
       'The in-memory store may also need a larger heap.'],
     ...members.filter(member => member.backupProblem).map(({id, backupProblem}) =>
       ['Backup problem', `on node ${id}, ${backupProblem}.`]),
+    ...members.flatMap(({id, serviceProblems = []}) => serviceProblems.map(problem =>
+      ['Service problem', `on node ${id}, ${problem}.`])),
   ].filter(Boolean);
 }
 
@@ -39,7 +41,7 @@ export async function followCluster(onStatus) {
   for (;; await nextPoll()) {
     try {
       cluster = await get('members', {}, {timeout: TIMEOUT_MILLIS});
-      samples.push(cluster);
+      samples.push(Object.assign(cluster, {receivedAt: performance.now()}));
       samples.splice(0, samples.length - MAX_SAMPLES);
       update(document.getElementById('user'),
         [cluster.user, !cluster.writes && 'read-only'].filter(Boolean).join(' · '));

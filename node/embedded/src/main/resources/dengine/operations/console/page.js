@@ -8,6 +8,7 @@ import {leasesView, leaseView} from './leases.js';
 import {locksView} from './locks.js';
 import {overview} from './overview.js';
 import {currentRoute, href, reload} from './routes.js';
+import {rowsView, servicesView, serviceView, timersView} from './services.js';
 import {treeView} from './tree.js';
 
 /** Each view, with the section of the navigation that it belongs to. */
@@ -19,13 +20,21 @@ const VIEWS = new Map([
   ['lease', [leaseView, 'leases']],
   ['locks', [locksView, 'locks']],
   ['access', [accessView, 'access']],
+  ['services', [servicesView, 'services']],
+  ['service', [serviceView, 'services']],
+  ['rows', [rowsView, 'services']],
+  ['timers', [timersView, 'services']],
 ]);
+
+/** A replica has no keys, and the node's settings may hide keys and services. */
+const isShown = section =>
+  section === 'overview' || (section === 'services' ? cluster.showsServices : cluster.showsKeys);
 
 const main = document.querySelector('main');
 
 async function show() {
   const {view, parameters} = currentRoute();
-  const [render, section] = (cluster.showsKeys && VIEWS.get(view)) || VIEWS.get('overview');
+  const [render, section] = VIEWS.get(VIEWS.has(view) && isShown(VIEWS.get(view)[1]) ? view : 'overview');
   for (const tab of document.querySelectorAll('header a')) {
     tab.ariaCurrent = tab.hash === href(section) ? 'page' : null;
   }
@@ -57,9 +66,8 @@ addEventListener('keydown', event => {
 });
 
 await new Promise(followCluster);
-if (!cluster.showsKeys) { // The node is a replica without keys, or its settings hide them.
-  document.querySelectorAll('header a:not([href="#/overview"])').forEach(tab => tab.remove());
-}
+[...document.querySelectorAll('header a')].filter(tab => !isShown(tab.hash.slice(2)))
+  .forEach(tab => tab.remove());
 addEventListener('hashchange', () => {
   show();
   main.focus({preventScroll: true});

@@ -13,14 +13,15 @@ import org.junit.jupiter.api.Test;
 
 final class UploadLimitTest {
 
-  private final Semaphore slots = new Semaphore(1);
+  private final Semaphore budget = new Semaphore(150_000);
 
   @Test
-  void largeBodiesAreRejectedUntilASlotIsFree() {
+  void largeBodiesAreRejectedUntilThereIsRoom() {
     EmbeddedChannel first = begin("Content-Length: 100000");
 
     assertThat(finish(begin("Content-Length: 100000"))).startsWith("HTTP/1.1 413");
     assertThat(finish(begin("Transfer-Encoding: chunked"))).startsWith("HTTP/1.1 413");
+    assertThat(finish(begin("Content-Length: 50000"))).isEmpty();
     assertThat(finish(begin("Content-Length: 100"))).isEmpty();
     assertThat(finish(first)).isEmpty();
     assertThat(finish(begin("Content-Length: 100000"))).isEmpty();
@@ -30,7 +31,7 @@ final class UploadLimitTest {
     EmbeddedChannel channel =
         new EmbeddedChannel(
             new HttpServerCodec(),
-            new UploadLimit(slots),
+            new UploadLimit(budget),
             new HttpObjectAggregator(HttpPost.MAX_BODY_BYTES));
     channel.writeInbound(
         Unpooled.copiedBuffer("POST / HTTP/1.1\r\n" + header + "\r\n\r\n", StandardCharsets.UTF_8));

@@ -7,6 +7,7 @@ import dengine.kv.access.Caller;
 import dengine.proto.v1.ChangeMembersRequest;
 import dengine.proto.v1.ChangeUsersRequest;
 import dengine.proto.v1.DrainRequest;
+import dengine.proto.v1.InterveneRequest;
 import dengine.proto.v1.SignInRequest;
 import dengine.proto.v1.TransferLeadershipRequest;
 import io.grpc.Context;
@@ -92,6 +93,7 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       case ChangeMembersRequest change -> text(change);
       case TransferLeadershipRequest transfer -> text(transfer);
       case DrainRequest drain -> text(drain);
+      case InterveneRequest intervention -> text(intervention);
       default -> "-";
     };
   }

@@ -9,6 +9,7 @@ import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
 import dengine.proto.v1.LifecycleGrpc;
 import dengine.proto.v1.ServiceGrpc;
+import dengine.proto.v1.ServiceToolsGrpc;
 import dengine.proto.v1.SessionGrpc;
 import dengine.proto.v1.WatchesGrpc;
 import io.grpc.MethodDescriptor;
@@ -43,6 +44,9 @@ public record MethodPermission(Level level, boolean peers) {
         ServiceGrpc.getSubmitMethod(),
         ServiceGrpc.getQueryMethod(),
         ServiceGrpc.getSubscribeMethod(),
+        ServiceToolsGrpc.getListServicesMethod(),
+        ServiceToolsGrpc.getListTimersMethod(),
+        ServiceToolsGrpc.getReadRowsMethod(),
         LifecycleGrpc.getWatchStateMethod(),
         AdminGrpc.getListMembersMethod(),
         AdminGrpc.getWatchMembersMethod(),
@@ -72,6 +76,7 @@ public record MethodPermission(Level level, boolean peers) {
         AdminGrpc.getChangeMembersMethod(),
         AdminGrpc.getTransferLeadershipMethod(),
         AdminGrpc.getDrainMethod(),
+        ServiceToolsGrpc.getInterveneMethod(),
         AdminGrpc.getUpgradeMethod(),
         AuthGrpc.getListUsersMethod(),
         AuthGrpc.getChangeUsersMethod());

@@ -62,7 +62,7 @@ public final class ClientServices implements AutoCloseable {
         hosted.isEmpty()
             ? null
             : new ServiceCalls(
-                new ServiceRouter(hosted, users),
+                new ServiceRouter(hosted, new ServicePermissions(users)),
                 options,
                 port.identity().clusterId(),
                 members.member.clusterIdentity());

@@ -140,21 +140,7 @@ public final class MemberServices implements AutoCloseable {
 
   /// Creates the services and registers them with a transport.
   public static MemberServices on(GrpcTransport transport, Member member, ServiceOptions options) {
-    Port port =
-        new Port(
-            transport.identity(),
-            transport.options().machine().name(),
-            transport::dial,
-            transport.requestCounter(),
-            transport::statusParts,
-            transport.trust(),
-            transport.passwords(),
-            transport.options().maxMessageBytes(),
-            transport.options().maxCallsPerConnection(),
-            transport.executor(),
-            transport.requestMemory(),
-            transport.server()::isPacing,
-            transport.server()::disconnect);
+    Port port = portOf(transport);
     MemberServices created = new MemberServices(port, member, options);
     created.services.forEach(service -> transport.server().register(service, false));
     created.lifecycle.publishHealth(transport, member.admin()::isDraining);
@@ -174,5 +160,22 @@ public final class MemberServices implements AutoCloseable {
   public void close() {
     lifecycle.close();
     calls.close();
+  }
+
+  static Port portOf(GrpcTransport transport) {
+    return new Port(
+        transport.identity(),
+        transport.options().machine().name(),
+        transport::dial,
+        transport.requestCounter(),
+        transport::statusParts,
+        transport.trust(),
+        transport.passwords(),
+        transport.options().maxMessageBytes(),
+        transport.options().maxCallsPerConnection(),
+        transport.executor(),
+        transport.requestMemory(),
+        transport.server()::isPacing,
+        transport.server()::disconnect);
   }
 }

@@ -60,7 +60,7 @@ public interface RemoteService {
     }
   }
 
-  /// Prepares for callers. It is called once, before any other method.
+  /// Prepares for callers. It is called before any of their calls, possibly more than once.
   void open();
 
   /// The service's name.
@@ -84,10 +84,14 @@ public interface RemoteService {
   /// Applies a command.
   ///
   /// @param ticket null if the caller does not retry
-  CompletableFuture<Response> submit(byte[] command, @Nullable Ticket ticket, Duration deadline);
+  /// @param user empty for none
+  /// @param key the idempotency key; empty for none
+  CompletableFuture<Response> submit(
+      byte[] command, @Nullable Ticket ticket, String user, String key, Duration deadline);
 
   /// Runs a query.
-  CompletableFuture<Response> query(byte[] query, ReadPolicy policy, Duration deadline);
+  CompletableFuture<Response> query(
+      byte[] query, String user, ReadPolicy policy, Duration deadline);
 
   /// Returns the next page of events, as soon as there is one.
   ///
@@ -97,6 +101,9 @@ public interface RemoteService {
   /// @param deadline limits the time to find the end of the feed
   CompletableFuture<Events> events(
       OptionalLong after, EventSource source, Duration wait, Duration deadline);
+
+  /// What operators can see and do.
+  ServiceInspector inspector();
 
   /// Ends the calls that wait for events, and rejects new ones.
   void close();

@@ -8,6 +8,7 @@ import dengine.grpc.request.Metering;
 import dengine.grpc.request.RequestPipeline;
 import dengine.grpc.service.RemoteService.Events;
 import dengine.grpc.service.RemoteService.Response;
+import dengine.grpc.service.ServicePermissions.Part;
 import dengine.proto.v1.EventPage;
 import dengine.proto.v1.FetchEvents;
 import dengine.proto.v1.QueryRequest;
@@ -29,20 +30,29 @@ import org.jspecify.annotations.Nullable;
 record ServiceCalls(
     ServiceRouter router, ServiceOptions options, long clusterId, LongSupplier clusterIdentity) {
 
-  /// The name of a request's record. The rest may be confidential, so it is never logged.
-  private static final Pattern NAME = Pattern.compile("\\s*+\\{\\s*+\"([^\"]{1,100})");
+  /// The name of a request's record. The rest may be confidential, so it is never logged. A name
+  /// with escapes counts as empty, so that no permission for another name covers it.
+  private static final Pattern NAME = Pattern.compile("\\s*+\\{\\s*+\"([^\"\\\\]{1,100})\"");
 
   CompletableFuture<Response> submit(RequestPipeline pipeline, SubmitRequest request) {
-    var tracked = pipeline.trackByName(Metering.WRITE, "submit", () -> name(request.getCommand()));
     byte[] command = request.getCommandBytes().toByteArray();
+    var tracked = pipeline.trackByName(Metering.WRITE, "submit", () -> name(request.getCommand()));
     var ticket = request.hasTicket() ? read(request.getTicket()) : null;
     return report(
         call(
             () ->
                 router
                     .forRequest(
-                        pipeline.caller(), request.getService(), () -> name(request.getCommand()))
-                    .submit(command, ticket, pipeline.deadline())),
+                        pipeline.caller(),
+                        request.getService(),
+                        Part.COMMAND,
+                        () -> name(request.getCommand()))
+                    .submit(
+                        command,
+                        ticket,
+                        pipeline.caller().user(),
+                        request.getIdempotencyKey(),
+                        pipeline.deadline())),
         tracked);
   }
 
@@ -52,20 +62,23 @@ record ServiceCalls(
   }
 
   CompletableFuture<Response> query(RequestPipeline pipeline, QueryRequest request) {
+    byte[] query = request.getQueryBytes().toByteArray();
     var tracked = pipeline.trackByName(Metering.REQUEST, "query", () -> name(request.getQuery()));
     var policy = options.readPolicy(request.hasPolicy(), request.getPolicy());
-    byte[] query = request.getQueryBytes().toByteArray();
     return report(
         call(
             () ->
                 router
                     .forRequest(
-                        pipeline.caller(), request.getService(), () -> name(request.getQuery()))
-                    .query(query, policy, pipeline.deadline())),
+                        pipeline.caller(),
+                        request.getService(),
+                        Part.QUERY,
+                        () -> name(request.getQuery()))
+                    .query(query, pipeline.caller().user(), policy, pipeline.deadline())),
         tracked);
   }
 
-  private static <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> start) {
+  static <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> start) {
     try {
       return start.get();
     } catch (DEngineException rejected) {

@@ -36,7 +36,7 @@ public final class ServicePort implements AutoCloseable {
     var pipelines = new RequestPipelines(new WithoutKeys(service), options, port.requests());
     var calls =
         new ServiceCalls(
-            new ServiceRouter(List.of(service), null),
+            new ServiceRouter(List.of(service), new ServicePermissions(null)),
             options,
             port.identity().clusterId(),
             members.member.clusterIdentity());
@@ -83,7 +83,7 @@ public final class ServicePort implements AutoCloseable {
   }
 
   /// Serves the requests with which a client finds the members and the leader.
-  private record WithoutKeys(RemoteService service) implements RequestService {
+  record WithoutKeys(RemoteService service) implements RequestService {
     @Override
     @SuppressWarnings("unchecked") // each case has the type of its request
     public <T> CompletableFuture<T> submit(Request<T> request, RequestContext context) {

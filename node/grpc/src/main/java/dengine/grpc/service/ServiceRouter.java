@@ -1,39 +1,40 @@
 package dengine.grpc.service;
 
 import dengine.api.InvalidRequestException;
-import dengine.api.Role;
+import dengine.grpc.service.ServicePermissions.Part;
 import dengine.kv.access.Caller;
-import dengine.kv.access.CallerAware;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Finds the service that a request is for, and checks that its caller may use it. Thread-safe.
 ///
 /// @param services at least one
-/// @param users null if the node has none
-record ServiceRouter(List<RemoteService> services, @Nullable CallerAware users) {
+record ServiceRouter(List<RemoteService> services, ServicePermissions permissions) {
+
+  /// The service with a name, for an operator. An empty name stands for the only service.
+  RemoteService named(String name) {
+    return find(name, service -> true, "these tools");
+  }
 
   /// The service for a command or a query.
   ///
   /// @param name empty if the caller has named none
   /// @param request supplies the name of the request's record
-  RemoteService forRequest(Caller caller, String name, Supplier<String> request) {
-    return find(caller, name, service -> service.has(request.get()), "this request");
+  RemoteService forRequest(Caller caller, String name, Part part, Supplier<String> request) {
+    RemoteService found = find(name, service -> service.has(request.get()), "this request");
+    permissions.require(caller, found.name(), part, request);
+    return found;
   }
 
   /// The service for a subscriber.
   RemoteService forEvents(Caller caller, String name) {
-    return find(caller, name, RemoteService::hasEvents, "events");
+    RemoteService found = find(name, RemoteService::hasEvents, "events");
+    permissions.require(caller, found.name(), Part.EVENTS, () -> "");
+    return found;
   }
 
-  private RemoteService find(
-      Caller caller, String name, Predicate<RemoteService> fits, String wanted) {
-    // Permissions for keys say nothing about a service's data.
-    if (users != null && !users.rules().isAdministrator(caller)) {
-      throw users.rules().denial(caller, "use a service: that requires the role " + Role.ADMIN);
-    }
+  private RemoteService find(String name, Predicate<RemoteService> fits, String wanted) {
     if (name.isEmpty() && services.size() == 1) {
       return services.getFirst();
     }

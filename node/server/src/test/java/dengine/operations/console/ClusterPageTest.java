@@ -186,7 +186,8 @@ final class ClusterPageTest {
             Map.of(),
             Optional.of("Basic " + basic),
             "localhost",
-            InetAddress.getLoopbackAddress());
+            InetAddress.getLoopbackAddress(),
+            Map.of());
 
     HttpReply response =
         new PageAccess(

@@ -1,5 +1,6 @@
 package dengine.api.service;
 
+import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +33,27 @@ public interface ServiceClient<E> extends AutoCloseable {
   /// Like [#submit(Command)], without blocking. Commands that are pending at the same time may be
   /// applied in any order. Cancelling the future does not withdraw the command.
   <R extends @Nullable Object> CompletableFuture<R> submitAsync(Command<R> command);
+
+  /// Like [#submit(Command)], but safe to repeat after any failure, even from another process. For
+  /// 24 hours, the same user gets the original result or rejection for the same key, and the
+  /// command does not run again. Only for a service with tables.
+  ///
+  /// @param key an idempotency key of 1 to 255 characters, such as the number of an order
+  /// @throws InvalidRequestException if the key has been used for another command, or
+  ///     the service has plain fields
+  default <R extends @Nullable Object> R submitOnce(String key, Command<R> command) {
+    throw withoutKeys();
+  }
+
+  /// Like [#submitOnce], without blocking.
+  default <R extends @Nullable Object> CompletableFuture<R> submitOnceAsync(
+      String key, Command<R> command) {
+    return CompletableFuture.failedFuture(withoutKeys());
+  }
+
+  private static InvalidRequestException withoutKeys() {
+    return new InvalidRequestException("only a service with tables supports idempotency keys");
+  }
 
   /// Runs a linearizable query: it sees every command that has returned, on any node.
   ///

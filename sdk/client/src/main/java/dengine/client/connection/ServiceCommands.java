@@ -17,11 +17,17 @@ import java.time.Duration;
 public record ServiceCommands(String service) {
 
   /// Applies a command. The dispatcher adds its ticket.
-  public ClientCommand<ServiceResponse> submit(String json) {
+  ///
+  /// @param key the idempotency key; empty for none
+  public ClientCommand<ServiceResponse> submit(String json, String key) {
     return new ClientCommand<>(
         ClientCommand.Kind.WRITE,
         Command.newBuilder()
-            .setSubmit(SubmitRequest.newBuilder().setCommand(json).setService(service))
+            .setSubmit(
+                SubmitRequest.newBuilder()
+                    .setCommand(json)
+                    .setIdempotencyKey(key)
+                    .setService(service))
             .build(),
         ServiceCommands::response);
   }

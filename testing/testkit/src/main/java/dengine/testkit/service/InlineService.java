@@ -3,6 +3,7 @@ package dengine.testkit.service;
 import dengine.api.InvalidRequestException;
 import dengine.kv.Limits;
 import dengine.machine.service.Outcome;
+import dengine.machine.service.Sender;
 import dengine.machine.service.ServiceMachine;
 import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceSummary;
@@ -13,6 +14,7 @@ import dengine.tables.guard.Watchdog;
 import dengine.tables.runner.Definition;
 import dengine.tables.runner.FeedRows;
 import dengine.tables.runner.Header;
+import dengine.tables.runner.Payload;
 import dengine.tables.runner.Reply;
 import dengine.tables.runner.Request;
 import dengine.tables.runner.Runner;
@@ -96,7 +98,7 @@ final class InlineService<S, E> {
     return summary().timers();
   }
 
-  Outcome submit(Object command) {
+  Outcome submit(Object command, Sender sender) {
     requireCurrent();
     byte[] json = types().encodeCommand(command);
     int limit = Limits.DEFAULT.maxRequestBytes();
@@ -106,7 +108,12 @@ final class InlineService<S, E> {
     List<Reply> replies = new ArrayList<>();
     commands++;
     var ticket = new Envelope(0, 1, term, commands, commands, host.appliedIndex());
-    runner.offer(new Request(ticket, json, host.nanoTime() + 1, replies::add));
+    runner.offer(
+        new Request(
+            ticket,
+            Payload.Call.of(types(), command, json, sender).encode(),
+            host.nanoTime() + 1,
+            replies::add));
     List<InlineHost.Failure> failures = runUntilIdle();
     return switch (replies.getFirst()) {
       case Reply.Done(Outcome.Failed failed, long unused) ->

@@ -4,12 +4,15 @@ import dengine.api.service.Command;
 import dengine.api.service.Query;
 import dengine.machine.Service;
 import dengine.machine.service.LocalResults;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.Sender;
 import dengine.tables.runner.Definition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +39,7 @@ public final class ServiceTester<S, E> {
   private final InlineHost host;
   private final InlineService<S, E> service;
   private final List<E> events = new ArrayList<>();
+  private String user = "";
 
   private ServiceTester(Service<S, E> definition, InlineHost host) {
     this.host = host;
@@ -75,7 +79,20 @@ public final class ServiceTester<S, E> {
   ///     which is then the cause
   /// @throws AssertionError if a timer has failed
   public <R extends @Nullable Object> R submit(Command<R> command) {
-    return LocalResults.resultOf(service.types(), command, service.submit(command));
+    return LocalResults.resultOf(
+        service.types(), command, service.submit(command, new Sender(user, "")));
+  }
+
+  /// Like [#submit], with an idempotency key.
+  public <R extends @Nullable Object> R submitOnce(String key, Command<R> command) {
+    Outcome outcome = service.submit(command, new Sender(user, Sender.withKey(key).key()));
+    return LocalResults.resultOf(service.types(), command, outcome);
+  }
+
+  /// Sets the user who makes the following calls, as `Context.caller` reports it; empty for none.
+  public ServiceTester<S, E> as(String caller) {
+    user = Objects.requireNonNull(caller, "caller");
+    return this;
   }
 
   /// Runs a query. It fails as a command does.
@@ -83,7 +100,8 @@ public final class ServiceTester<S, E> {
     service.types().requireQuery(query);
     var function = Objects.requireNonNull(service.types().parts.queries.get(query.getClass()));
     String name = query.getClass().getSimpleName();
-    return LocalResults.valueOf(service.query(name, state -> function.apply(state, query)));
+    Optional<String> caller = Optional.of(user).filter(it -> !it.isEmpty());
+    return LocalResults.valueOf(service.query(name, state -> function.apply(state, query, caller)));
   }
 
   /// Runs any function on the tables, as a query. It must not return a table or a lazy stream.

@@ -3,6 +3,7 @@ package dengine.testkit.simulation.workload;
 import dengine.machine.Context;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 
 /// The context of a handler for which time passes faster than in the simulation.
 ///
@@ -22,6 +23,11 @@ record FastContext<E>(Context<E> real, long speed, boolean setsTimers) implement
     return real.now().isBefore(START)
         ? real.now()
         : START.plus(Duration.between(START, real.now()).multipliedBy(speed));
+  }
+
+  @Override
+  public Optional<String> caller() {
+    return real.caller();
   }
 
   @Override

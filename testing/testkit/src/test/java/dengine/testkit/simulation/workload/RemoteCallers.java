@@ -66,7 +66,7 @@ final class RemoteCallers {
                         service,
                         (byte[]) arguments[0],
                         (RemoteService.Ticket) arguments[1],
-                        (Duration) arguments[2])
+                        (Duration) arguments[4])
                     : method.invoke(service, arguments));
   }
 
@@ -82,7 +82,7 @@ final class RemoteCallers {
             ticket.number(),
             ticket.oldestPending(),
             disguised || bug == ServiceBug.NO_EVICTION_CHECK ? Long.MAX_VALUE : ticket.since());
-    var response = service.submit(json, used, deadline);
+    var response = service.submit(json, used, "", "", deadline);
     var unused =
         response.thenAccept(
             it -> cluster.coverage().hit((isLate ? "late copy: " : "first copy: ") + it.kind()));

@@ -1,0 +1,85 @@
+package dengine.cli.service;
+
+import dengine.cli.context.ExitCode;
+import dengine.cli.context.ServiceToolCalls;
+import dengine.cli.output.Json;
+import dengine.cli.output.OutputOption;
+import dengine.cli.output.Table;
+import dengine.proto.v1.ServiceInfo;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/// Lists the services with their parts.
+@Command(name = "list", description = "List the services with their commands, queries and tables.")
+final class ListCommand extends ToolCommand {
+  @Mixin OutputOption output = new OutputOption();
+
+  @Override
+  int run(ServiceToolCalls tools) {
+    List<ServiceInfo> services = list(tools).getServicesList();
+    Table table = new Table("SERVICE", "PART", "NAME", "DETAILS");
+    services.forEach(service -> addRows(service, table));
+    output.format.print(
+        context,
+        table,
+        services.stream().map(ListCommand::json).toList(),
+        services.stream().map(ServiceInfo::getName).toList());
+    return ExitCode.OK;
+  }
+
+  private static void addRows(ServiceInfo service, Table table) {
+    String name = service.getName();
+    service.getCommandsList().forEach(it -> table.row(name, "command", it.getName(), details(it)));
+    service.getQueriesList().forEach(it -> table.row(name, "query", it.getName(), details(it)));
+    service
+        .getTablesList()
+        .forEach(it -> table.row(name, "table", it.getName(), "rows: " + it.getRows()));
+    service
+        .getConsumersList()
+        .forEach(it -> table.row(name, "consumer", it.getName(), "lag: " + it.getLag()));
+    if (service.getHasEvents()) {
+      String range = service.getFirstEvent() + " to " + service.getLastEvent();
+      table.row(name, "events", "", service.getLastEvent() == 0 ? "none yet" : range);
+    }
+    table.row(
+        name,
+        "timers",
+        "",
+        "pending: %d, failed: %d".formatted(service.getTimers(), service.getFailedTimers()));
+  }
+
+  private static String details(ServiceInfo.Request request) {
+    return request.getSignature()
+        + (request.getResult().equals("Void") ? "" : " -> " + request.getResult());
+  }
+
+  private static Map<String, @Nullable Object> json(ServiceInfo service) {
+    return Json.object(
+        "name", service.getName(),
+        "kind", service.getHasTables() ? "tables" : "fields",
+        "commands", service.getCommandsList().stream().map(ListCommand::json).toList(),
+        "queries", service.getQueriesList().stream().map(ListCommand::json).toList(),
+        "tables",
+            service.getTablesList().stream()
+                .map(it -> Json.object("name", it.getName(), "rows", it.getRows()))
+                .toList(),
+        "consumers", service.getConsumersList().stream().map(ConsumersCommand::json).toList(),
+        "first_event", service.getFirstEvent(),
+        "last_event", service.getLastEvent(),
+        "timers", service.getTimers(),
+        "failed_timers", service.getFailedTimers());
+  }
+
+  private static Map<String, @Nullable Object> json(ServiceInfo.Request request) {
+    return Json.object(
+        "name",
+        request.getName(),
+        "signature",
+        request.getSignature(),
+        "result",
+        request.getResult());
+  }
+}

@@ -1,0 +1,150 @@
+package dengine.cli.service;
+
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
+import dengine.cli.context.ServiceToolCalls;
+import dengine.cli.output.FormatOptions;
+import dengine.cli.output.Json;
+import dengine.cli.output.OutputOption;
+import dengine.cli.output.Table;
+import dengine.proto.v1.ReadRowsRequest;
+import dengine.proto.v1.RowPage;
+import dengine.proto.v1.ServiceInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Prints rows of a table.
+@Command(
+    name = "rows",
+    description = {
+      "Show the rows of a table in the order of their keys.",
+      "Exit code 1: there is no row with the --key."
+    })
+final class RowsCommand extends ToolCommand {
+  private static final int PAGE_ROWS = 1000;
+
+  @Mixin OutputOption output = new OutputOption();
+
+  @Parameters(index = "0", paramLabel = "SERVICE", description = "The service's name.")
+  String service = "";
+
+  @Parameters(index = "1", paramLabel = "TABLE", description = "The name of a table or a cell.")
+  String table = "";
+
+  @Option(
+      names = "--key",
+      paramLabel = "KEY",
+      description = "Show only this row. A record is JSON.")
+  @Nullable String key;
+
+  @Option(names = "--from", paramLabel = "KEY", description = "Start at this key.")
+  @Nullable String from;
+
+  @Option(names = "--limit", paramLabel = "N", description = "The most rows to show. Default: 100.")
+  int limit = 100;
+
+  @Override
+  int run(ServiceToolCalls tools) {
+    if (limit < 1 || (key != null && from != null)) {
+      throw CommandException.usage(
+          limit < 1
+              ? "--limit " + limit + ": permitted: 1 or more"
+              : "use --key or --from, not both");
+    }
+    ReadRowsRequest.Builder request =
+        ReadRowsRequest.newBuilder().setService(service).setTable(table);
+    Optional.ofNullable(key).ifPresent(request::setKey);
+    Optional.ofNullable(from).ifPresent(request::setFromKey);
+    List<RowPage.Row> rows = new ArrayList<>();
+    boolean more = read(tools, request, limit, rows::add);
+    Table shown = new Table("KEY", "ROW").within(FormatOptions.width(context), "KEY", "ROW");
+    rows.forEach(row -> shown.row(text(row.getKey()), text(row.getValue())));
+    output.format.print(
+        context,
+        shown,
+        rows.stream()
+            .map(
+                row ->
+                    Json.object(
+                        "key", new Json.Raw(row.getKey()), "value", new Json.Raw(row.getValue())))
+            .toList(),
+        rows.stream().map(row -> text(row.getValue())).toList());
+    if (more) {
+      context.report("there are more rows; use --from or --limit, or `service export`");
+    }
+    return key != null && rows.isEmpty() ? ExitCode.NEGATIVE : ExitCode.OK;
+  }
+
+  /// Returns whether more rows follow.
+  private static boolean read(
+      ServiceToolCalls tools,
+      ReadRowsRequest.Builder request,
+      long limit,
+      Consumer<RowPage.Row> sink) {
+    for (long left = limit; left > 0; ) {
+      request.setLimit((int) Math.min(left, PAGE_ROWS));
+      RowPage page = tools.read(node -> node.readRows(request.build()));
+      page.getRowsList().forEach(sink);
+      if (!page.hasNext()) {
+        return false;
+      }
+      left -= page.getRowsCount();
+      request.setFrom(page.getNext());
+    }
+    return true;
+  }
+
+  @Command(
+      name = "export",
+      description = {
+        "Print all rows of a service, as one line of JSON each.",
+        "Rows that change meanwhile may be from different moments. For a backup, use `snapshot"
+            + " save`."
+      })
+  static final class Export extends ToolCommand {
+    @Parameters(index = "0", paramLabel = "SERVICE", description = "The service's name.")
+    String service = "";
+
+    @Parameters(
+        index = "1..*",
+        paramLabel = "TABLE",
+        description = "Default: all that you may read.")
+    List<String> tables = new ArrayList<>();
+
+    @Override
+    int run(ServiceToolCalls tools) {
+      ServiceInfo info = find(list(tools), service);
+      if (!info.getHasTables()) {
+        throw new CommandException(ExitCode.REJECTED, "a service with plain fields has no rows");
+      }
+      List<String> all = info.getTablesList().stream().map(ServiceInfo.Table::getName).toList();
+      for (String table : tables.isEmpty() ? all : tables) {
+        var request = ReadRowsRequest.newBuilder().setService(service).setTable(table);
+        boolean unused = read(tools, request, Long.MAX_VALUE, row -> print(table, row));
+      }
+      if (context.out().checkError()) {
+        throw new CommandException(ExitCode.NODE_STOPPED, "the output could not be written");
+      }
+      return ExitCode.OK;
+    }
+
+    private void print(String table, RowPage.Row row) {
+      var line =
+          Json.object(
+              "table",
+              table,
+              "key",
+              new Json.Raw(row.getKey()),
+              "value",
+              new Json.Raw(row.getValue()));
+      context.out().println(text(Json.of(line)));
+    }
+  }
+}

@@ -1,0 +1,28 @@
+package dengine.cli.service;
+
+import picocli.CommandLine.Command;
+
+/// The commands that look into an application's services, and call them.
+@Command(
+    name = "service",
+    description = {
+      "Look into an application's services, call them, and intervene.",
+      "submit, query and events need cluster.serve_clients on the nodes. The other commands need"
+          + " monitoring.service_tools."
+    },
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = {
+      ListCommand.class,
+      CallCommand.Submit.class,
+      CallCommand.Query.class,
+      EventsCommand.class,
+      RowsCommand.class,
+      RowsCommand.Export.class,
+      TimersCommand.class,
+      ConsumersCommand.class,
+      ConsumersCommand.Skip.class,
+      TimersCommand.Retry.class,
+      TimersCommand.Cancel.class,
+      TimersCommand.ResetTime.class
+    })
+public final class ServiceCommand {}

@@ -1,0 +1,193 @@
+package dengine.cli.service;
+
+import dengine.api.InvalidRequestException;
+import dengine.api.PermissionDeniedException;
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
+import dengine.cli.context.ServiceToolCalls;
+import dengine.cli.output.FormatOptions;
+import dengine.cli.output.Json;
+import dengine.cli.output.OutputOption;
+import dengine.cli.output.Table;
+import dengine.proto.v1.InterveneRequest;
+import dengine.proto.v1.ListTimersRequest;
+import dengine.proto.v1.TimerPage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Lists the pending timers of a service.
+@Command(
+    name = "timers",
+    description = "List a service's pending timers in the order of their ids.")
+final class TimersCommand extends ToolCommand {
+  private static final int PAGE_TIMERS = 1000;
+
+  @Mixin OutputOption output = new OutputOption();
+
+  @Parameters(paramLabel = "SERVICE", description = "The service's name.")
+  String service = "";
+
+  @Option(names = "--failed", description = "Only those that have failed, and are being retried.")
+  boolean failed;
+
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "The most timers to show. Default: 100.")
+  int limit = 100;
+
+  @Override
+  int run(ServiceToolCalls tools) {
+    if (limit < 1) {
+      throw CommandException.usage("--limit " + limit + ": permitted: 1 or more");
+    }
+    List<TimerPage.Timer> timers = new ArrayList<>();
+    boolean more = read(tools, service, failed, limit, timers::add);
+    Table table =
+        new Table("ID", "DUE IN", "FAILURES", "TIMER")
+            .within(FormatOptions.width(context), "TIMER");
+    timers.forEach(
+        it -> table.row(text(it.getId()), dueIn(it), it.getFailures(), text(it.getValue())));
+    output.format.print(
+        context,
+        table,
+        timers.stream().map(TimersCommand::json).toList(),
+        timers.stream().map(it -> text(it.getId())).toList());
+    if (more) {
+      context.report("there may be more timers; raise --limit");
+    }
+    return ExitCode.OK;
+  }
+
+  private static String dueIn(TimerPage.Timer timer) {
+    Duration time = Duration.ofSeconds(Math.ceilDiv(timer.getDueInMs(), 1000));
+    return time.isPositive() ? time.toString().substring(2).toLowerCase(Locale.ROOT) : "now";
+  }
+
+  private static Map<String, @Nullable Object> json(TimerPage.Timer timer) {
+    return Json.object(
+        "id",
+        timer.getId(),
+        "due_in_ms",
+        timer.getDueInMs(),
+        "failures",
+        timer.getFailures(),
+        "value",
+        new Json.Raw(timer.getValue()));
+  }
+
+  /// Returns whether more timers may follow.
+  private static boolean read(
+      ServiceToolCalls tools,
+      String service,
+      boolean onlyFailed,
+      long limit,
+      Consumer<TimerPage.Timer> sink) {
+    var request = ListTimersRequest.newBuilder().setService(service).setOnlyFailed(onlyFailed);
+    for (long left = limit; left > 0; ) {
+      request.setLimit((int) Math.min(left, PAGE_TIMERS));
+      TimerPage page = tools.read(node -> node.listTimers(request.build()));
+      page.getTimersList().forEach(sink);
+      if (!page.hasNext()) {
+        return false;
+      }
+      left -= page.getTimersCount();
+      request.setFrom(page.getNext());
+    }
+    return true;
+  }
+
+  /// Decides about failed timers.
+  abstract static class Decision extends ToolCommand {
+    @Parameters(index = "0", paramLabel = "SERVICE", description = "The service's name.")
+    String service = "";
+
+    @Parameters(index = "1..*", paramLabel = "ID", description = "The ids of failed timers.")
+    List<String> ids = new ArrayList<>();
+
+    @Option(names = "--all", description = "All failed timers.")
+    boolean all;
+
+    /// Returns the verb for the output.
+    abstract String decide(InterveneRequest.Builder request, String id);
+
+    @Override
+    int run(ServiceToolCalls tools) {
+      if (all == !ids.isEmpty()) {
+        throw CommandException.usage("name the timers, or use --all");
+      }
+      var unusedService = find(list(tools), service);
+      List<String> chosen = new ArrayList<>(ids);
+      if (all) {
+        boolean unused = read(tools, service, true, Long.MAX_VALUE, it -> chosen.add(it.getId()));
+      }
+      if (chosen.isEmpty()) {
+        context.report("there are no failed timers");
+      }
+      chosen.forEach(id -> decide(tools, id));
+      return ExitCode.OK;
+    }
+
+    private void decide(ServiceToolCalls tools, String id) {
+      InterveneRequest.Builder request = InterveneRequest.newBuilder().setService(service);
+      String verb = decide(request, id);
+      try {
+        tools.intervene(request.build());
+        context.out().println(verb + " " + text(id));
+      } catch (PermissionDeniedException denied) {
+        throw denied;
+      } catch (InvalidRequestException gone) {
+        if (!all) {
+          throw new CommandException(ExitCode.REJECTED, text(id) + ": " + gone.getMessage());
+        }
+        context.report(text(id) + ": " + gone.getMessage()); // it has succeeded meanwhile
+      }
+    }
+  }
+
+  @Command(
+      name = "retry-timer",
+      description = "Run failed timers again now, without waiting for their backoff.")
+  static final class Retry extends Decision {
+    @Override
+    String decide(InterveneRequest.Builder request, String id) {
+      request.setRetryTimer(id);
+      return "retrying";
+    }
+  }
+
+  @Command(name = "cancel-timer", description = "Remove failed timers, so that they never run.")
+  static final class Cancel extends Decision {
+    @Override
+    String decide(InterveneRequest.Builder request, String id) {
+      request.setCancelTimer(id);
+      return "cancelled";
+    }
+  }
+
+  @Command(
+      name = "reset-time",
+      description =
+          "Set the time of day of a service with plain fields to that of the nodes' clocks.")
+  static final class ResetTime extends ToolCommand {
+    @Parameters(paramLabel = "SERVICE", description = "The service's name.")
+    String service = "";
+
+    @Override
+    int run(ServiceToolCalls tools) {
+      var unused = find(list(tools), service);
+      tools.intervene(InterveneRequest.newBuilder().setService(service).setResetTime(true).build());
+      context.out().println("the time of day follows the clocks again");
+      return ExitCode.OK;
+    }
+  }
+}

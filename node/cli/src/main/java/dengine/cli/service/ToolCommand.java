@@ -1,0 +1,49 @@
+package dengine.cli.service;
+
+import dengine.cli.context.ClusterCommand;
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
+import dengine.cli.context.ServiceToolCalls;
+import dengine.proto.v1.ListServicesRequest;
+import dengine.proto.v1.ListServicesResponse;
+import dengine.proto.v1.ServiceInfo;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/// A command that uses a node's tools for services.
+abstract class ToolCommand extends ClusterCommand {
+
+  abstract int run(ServiceToolCalls tools);
+
+  @Override
+  public final Integer call() {
+    List<String> endpoints = cluster.endpoints(context).endpoints();
+    try (var tools =
+        new ServiceToolCalls(cluster.connector(context), endpoints, cluster.timeout())) {
+      return run(tools);
+    }
+  }
+
+  static ListServicesResponse list(ServiceToolCalls tools) {
+    return tools.read(node -> node.listServices(ListServicesRequest.getDefaultInstance()));
+  }
+
+  static ServiceInfo find(ListServicesResponse all, String name) {
+    List<String> names = all.getServicesList().stream().map(ServiceInfo::getName).toList();
+    if (!names.contains(name)) {
+      throw new CommandException(
+          ExitCode.REJECTED,
+          "there is no service %s that you may use, only %s".formatted(text(name), names));
+    }
+    return all.getServices(names.indexOf(name));
+  }
+
+  /// An application's text, without what a terminal would interpret.
+  static String text(String value) {
+    return value
+        .codePoints()
+        .mapToObj(
+            it -> Character.isISOControl(it) ? "\\u%04x".formatted(it) : Character.toString(it))
+        .collect(Collectors.joining());
+  }
+}

@@ -1,0 +1,224 @@
+package dengine.embedded;
+
+import com.google.protobuf.ByteString;
+import dengine.api.InvalidRequestException;
+import dengine.grpc.service.ServiceInspector;
+import dengine.json.TypeGraph;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.Page;
+import dengine.machine.service.PendingTimer;
+import dengine.machine.service.ServiceEndpoint;
+import dengine.machine.service.ServiceEntry;
+import dengine.machine.service.ServiceSummary;
+import dengine.proto.v1.CommandCount;
+import dengine.proto.v1.InterveneRequest;
+import dengine.proto.v1.InterveneResponse;
+import dengine.proto.v1.ListTimersRequest;
+import dengine.proto.v1.ReadRowsRequest;
+import dengine.proto.v1.RowPage;
+import dengine.proto.v1.ServiceInfo;
+import dengine.proto.v1.TimerPage;
+import dengine.tables.TableService;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/// Shows a service of either kind to operators, and carries out their interventions.
+record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspector {
+  private static final int DEFAULT_LIMIT = 100;
+
+  @Override
+  public ServiceInfo describe() {
+    ServiceSummary summary = service.activity().summary();
+    ServiceInfo.Builder info =
+        ServiceInfo.newBuilder()
+            .setName(service.types().name())
+            .setHasEvents(service.types().hasEvents())
+            .addAllCommands(requests(false))
+            .addAllQueries(requests(true))
+            .setFirstEvent(summary.firstEvent())
+            .setLastEvent(summary.lastEvent())
+            .setTimers(summary.timers())
+            .setFailedTimers(summary.failedTimers());
+    summary
+        .consumers()
+        .forEach(
+            (name, position) ->
+                info.addConsumersBuilder()
+                    .setName(name)
+                    .setPosition(position)
+                    .setLag(summary.lastEvent() - position)
+                    .setProblem(service.worker().health().consumerProblem(name).orElse("")));
+    if (service instanceof TableService<?, ?> tables) {
+      info.setHasTables(true);
+      tables
+          .tableSizes()
+          .forEach((name, rows) -> info.addTablesBuilder().setName(name).setRows(rows));
+    }
+    return info.build();
+  }
+
+  private List<ServiceInfo.Request> requests(boolean queries) {
+    TypeGraph all = service.types().describe(queries);
+    List<ServiceInfo.Request> requests = new ArrayList<>();
+    service
+        .types()
+        .describeResults(queries)
+        .forEach(
+            (name, result) -> {
+              TypeGraph.Type type = all.part(all.root(), name);
+              String signature =
+                  type.parts().keySet().stream()
+                      .map(part -> part + ": " + all.nameOf(all.part(type, part)))
+                      .collect(Collectors.joining(", ", name + "(", ")"));
+              requests.add(
+                  ServiceInfo.Request.newBuilder()
+                      .setName(name)
+                      .setSignature(signature)
+                      .setResult(result.nameOf(result.root()))
+                      .build());
+            });
+    return requests;
+  }
+
+  @Override
+  public List<String> problems() {
+    List<String> problems = new ArrayList<>(service.worker().health().warnings());
+    if (service instanceof TableService<?, ?> tables && tables.stuckThreads() > 0) {
+      problems.add(
+          "%d handlers have overrun their time limit and are still running; the node's log shows"
+                  .formatted(tables.stuckThreads())
+              + " where, and a restart ends them");
+    }
+    return problems.stream().map(it -> "service " + service.types().name() + ": " + it).toList();
+  }
+
+  @Override
+  public List<CommandCount> commandCounts() {
+    List<CommandCount> counts = new ArrayList<>();
+    service
+        .activity()
+        .commands()
+        .forEach(
+            (type, stats) ->
+                counts.add(
+                    CommandCount.newBuilder()
+                        .setService(service.types().name())
+                        .setCommand(type.getSimpleName())
+                        .setCalls(stats.calls())
+                        .setMicros(stats.nanos() / 1000)
+                        .setRejected(stats.rejected())
+                        .setFailed(stats.failed() + stats.errors())
+                        .build()));
+    return counts;
+  }
+
+  private static Page.Request page(byte[] from, int limit) {
+    return new Page.Request(from, limit == 0 ? DEFAULT_LIMIT : limit < 0 ? Page.MAX_ITEMS : limit);
+  }
+
+  @Override
+  public CompletableFuture<TimerPage> timers(ListTimersRequest request, Duration deadline) {
+    Page.Request wanted = page(request.getFrom().toByteArray(), request.getLimit());
+    return Futures.map(
+        service.timers(wanted, request.getOnlyFailed(), deadline),
+        page -> {
+          TimerPage.Builder message = TimerPage.newBuilder();
+          for (PendingTimer timer : page.items()) {
+            message
+                .addTimersBuilder()
+                .setId(timer.id())
+                .setValue(new String(timer.json(), StandardCharsets.UTF_8))
+                .setDueInMs(timer.dueInMillis())
+                .setFailures(timer.failures());
+          }
+          Optional.ofNullable(page.next()).map(ByteString::copyFrom).ifPresent(message::setNext);
+          return message.build();
+        });
+  }
+
+  @Override
+  public CompletableFuture<RowPage> rows(ReadRowsRequest request, Duration deadline) {
+    TableService<?, ?> tables = tables("has no rows");
+    String table = request.getTable();
+    byte[] from =
+        switch (request.getStartCase()) {
+          case KEY -> tables.browser().position(table, request.getKey());
+          case FROM_KEY -> tables.browser().position(table, request.getFromKey());
+          case FROM, START_NOT_SET -> request.getFrom().toByteArray();
+        };
+    return Futures.map(
+        tables.rows(table, page(from, request.getLimit()), request.hasKey(), deadline),
+        page -> {
+          RowPage.Builder message = RowPage.newBuilder();
+          page.items()
+              .forEach(row -> message.addRowsBuilder().setKey(row.key()).setValue(row.value()));
+          Optional.ofNullable(page.next()).map(ByteString::copyFrom).ifPresent(message::setNext);
+          return message.build();
+        });
+  }
+
+  private TableService<?, ?> tables(String otherwise) {
+    if (service instanceof TableService<?, ?> tables) {
+      return tables;
+    }
+    throw new InvalidRequestException("a service with plain fields " + otherwise);
+  }
+
+  @Override
+  public CompletableFuture<InterveneResponse> intervene(
+      InterveneRequest request, Duration deadline) {
+    String dropped = "drops a timer that fails, so there is none to retry or cancel";
+    CompletableFuture<?> done =
+        switch (request.getActionCase()) {
+          case SKIP -> skip(request.getSkip(), deadline);
+          case RETRY_TIMER -> tables(dropped).decideTimer(request.getRetryTimer(), true, deadline);
+          case CANCEL_TIMER ->
+              tables(dropped).decideTimer(request.getCancelTimer(), false, deadline);
+          case RESET_TIME -> resetTime(deadline);
+          case ACTION_NOT_SET -> throw new InvalidRequestException("the request names no action");
+        };
+    return Futures.map(
+        done,
+        outcome -> {
+          if (outcome instanceof Outcome.Rejected(String why)) {
+            throw new InvalidRequestException(why);
+          }
+          return InterveneResponse.getDefaultInstance();
+        });
+  }
+
+  /// Naming the event makes sure that a repeated call skips no second one.
+  private CompletableFuture<Outcome> skip(InterveneRequest.Skip skip, Duration deadline) {
+    return Futures.then(
+        service.lastEvent(deadline),
+        last -> {
+          Map<String, Long> consumers = service.activity().summary().consumers();
+          Long position = consumers.get(skip.getConsumer());
+          if (position == null) {
+            throw new InvalidRequestException(
+                "the service has no such consumer, only " + consumers.keySet());
+          }
+          if (skip.getEvent() != position + 1 || skip.getEvent() > last) {
+            throw new InvalidRequestException(
+                position >= last
+                    ? "the consumer has processed all events, so there is none to skip"
+                    : "only the consumer's next event can be skipped, which is " + (position + 1));
+          }
+          var move = new ServiceEntry.MoveConsumer(skip.getConsumer(), skip.getEvent());
+          return service.submitOwn(move, deadline);
+        });
+  }
+
+  private CompletableFuture<Long> resetTime(Duration deadline) {
+    if (service instanceof RunningService<?, ?> plain) {
+      return plain.resetTimeOfDay(deadline);
+    }
+    throw new InvalidRequestException("a service with tables corrects its time of day by itself");
+  }
+}

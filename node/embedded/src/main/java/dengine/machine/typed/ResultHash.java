@@ -1,0 +1,85 @@
+package dengine.machine.typed;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
+import java.time.temporal.TemporalAccessor;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Hashes the result of a command, so that a replay can be compared with what a caller was told.
+///
+/// It leaves out what may differ although the command has done the same: the order of a collection,
+/// empty components that another release has added, and objects that are not plain values.
+public final class ResultHash {
+  private static final int MAX_DEPTH = 8;
+
+  private static final ClassValue<List<Method>> ACCESSORS =
+      new ClassValue<>() {
+        @Override
+        protected List<Method> computeValue(Class<?> type) {
+          return Stream.of(type.getRecordComponents())
+              .map(RecordComponent::getAccessor)
+              .filter(Method::trySetAccessible)
+              .toList();
+        }
+      };
+
+  private ResultHash() {}
+
+  /// 0 for null, and for other empty values.
+  public static long of(@Nullable Object result) {
+    try {
+      return of(result, MAX_DEPTH);
+    } catch (ReflectiveOperationException | RuntimeException | AssertionError unreadable) {
+      return 0;
+    }
+  }
+
+  private static long of(@Nullable Object value, int depth) throws ReflectiveOperationException {
+    if (value == null || depth == 0) {
+      return 0;
+    }
+    return switch (value) {
+      case String text -> text.hashCode();
+      case Number number -> Double.hashCode(number.doubleValue()) * 31L + number.longValue();
+      case Boolean flag -> flag ? 1 : 0;
+      case Enum<?> constant -> constant.name().hashCode();
+      case UUID id -> id.hashCode();
+      case TemporalAccessor time -> time.toString().hashCode();
+      case byte[] bytes -> bytes.length == 0 ? 0 : Arrays.hashCode(bytes);
+      case Optional<?> optional -> of(optional.orElse(null), depth);
+      case Map<?, ?> map -> of(map.entrySet(), depth);
+      case Map.Entry<?, ?> entry -> mix(of(entry.getKey(), depth)) + of(entry.getValue(), depth);
+      case Collection<?> all -> ofElements(all, depth - 1);
+      case Record record -> ofComponents(record, depth - 1);
+      default -> 0;
+    };
+  }
+
+  private static long ofElements(Collection<?> all, int depth) throws ReflectiveOperationException {
+    long sum = 0;
+    for (Object element : all) {
+      sum += mix(of(element, depth));
+    }
+    return sum;
+  }
+
+  private static long ofComponents(Record record, int depth) throws ReflectiveOperationException {
+    long sum = record.getClass().getSimpleName().hashCode();
+    for (Method accessor : ACCESSORS.get(record.getClass())) {
+      long hash = of(accessor.invoke(record), depth);
+      sum += hash == 0 ? 0 : mix(hash + accessor.getName().hashCode());
+    }
+    return sum;
+  }
+
+  private static long mix(long hash) {
+    return Long.rotateLeft((hash + 1) * 0x9e3779b97f4a7c15L, 31) * 0xbf58476d1ce4e5b9L;
+  }
+}

@@ -1,0 +1,94 @@
+package dengine.operations.api;
+
+import dengine.api.CompactedException;
+import dengine.api.DEngineException;
+import dengine.api.InvalidRequestException;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ServiceGateway;
+import dengine.operations.http.HttpQuery;
+import dengine.operations.http.HttpReply;
+import dengine.proto.v1.EventSource;
+import dengine.proto.v1.FetchEvents;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Sends a service's events as server-sent events, whose ids are their numbers. Used by one thread.
+final class EventStream implements HttpReply.Rest {
+  /// An idle stream gets a comment this often, which also finds out whether its reader has left.
+  private static final int KEEPALIVE_MILLIS = 2000;
+
+  private final ServiceGateway gateway;
+  private final RequestPipeline pipeline;
+  private final String service;
+  private final Runnable onClose;
+  private long position;
+  private EventSource source = EventSource.getDefaultInstance();
+  private boolean ended;
+
+  EventStream(ServiceGateway gateway, RequestPipeline pipeline, String service, Runnable onClose) {
+    this.gateway = gateway;
+    this.pipeline = pipeline;
+    this.service = service;
+    this.onClose = onClose;
+  }
+
+  /// Finds the position. A problem with it becomes the response's status, so a browser gives up.
+  HttpReply open(HttpQuery query) {
+    String after = query.headers().getOrDefault("last-event-id", query.parameter("after"));
+    if (!after.matches("\\d{0,18}")) {
+      throw new InvalidRequestException(
+          "after, Last-Event-ID: expected the number of an event, or 0");
+    }
+    RemoteService.Events end = fetch(FetchEvents.newBuilder());
+    position = after.isEmpty() ? end.end() : Long.parseLong(after);
+    source = end.source();
+    if (position > end.end()) {
+      throw new CompactedException(
+          end.end(),
+          ("the feed ends with event %d, so the position %d is from another cluster or a wrong state;"
+                  + " subscribe from now on, and then query the current state")
+              .formatted(end.end(), position));
+    }
+    String first = "retry: 1000\nid: " + position + "\n\n" + (position < end.end() ? page() : "");
+    return new HttpReply(
+        200, "text/event-stream; charset=utf-8", first, Map.of("x-accel-buffering", "no"), this);
+  }
+
+  private RemoteService.Events fetch(FetchEvents.Builder request) {
+    return ServiceApi.await(gateway.events(pipeline, request.setService(service).build()));
+  }
+
+  private String page() {
+    RemoteService.Events page =
+        fetch(
+            FetchEvents.newBuilder()
+                .setAfter(position)
+                .setSource(source)
+                .setWaitMs(KEEPALIVE_MILLIS));
+    source = page.source();
+    StringBuilder text = new StringBuilder();
+    for (byte[] json : page.values()) {
+      // The JSON has no line breaks.
+      text.append("id: ").append(++position).append("\ndata: ");
+      text.append(new String(json, StandardCharsets.UTF_8)).append("\n\n");
+    }
+    return text.isEmpty() ? ":\n\n" : text.toString();
+  }
+
+  @Override
+  public @Nullable String next() {
+    try {
+      return ended ? null : page();
+    } catch (DEngineException failure) {
+      ended = true;
+      return "event: error\ndata: " + ApiErrors.of(failure).body() + "\n\n";
+    }
+  }
+
+  @Override
+  public void close() {
+    onClose.run();
+  }
+}

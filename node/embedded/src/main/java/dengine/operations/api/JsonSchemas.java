@@ -1,0 +1,169 @@
+package dengine.operations.api;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import dengine.json.TypeGraph;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/// Converts the descriptions of an application's types to the schemas of OpenAPI 3.0. Used once.
+final class JsonSchemas {
+  private static final Map<String, String> TEXT_FORMATS =
+      Map.of("UUID", "uuid", "Instant", "date-time", "LocalDate", "date");
+
+  /// The named schemas so far.
+  final JsonObject components = new JsonObject();
+
+  /// The name of each type, by its structure. Classes in different scopes may share a simple name.
+  private final Map<String, String> names = new HashMap<>();
+
+  private final Set<String> taken = new HashSet<>(Set.of(OpenApi.ERROR));
+
+  /// Builds an object from names and values in turn.
+  static JsonObject object(Object... members) {
+    JsonObject object = new JsonObject();
+    for (int i = 0; i < members.length; i += 2) {
+      object.add((String) members[i], element(members[i + 1]));
+    }
+    return object;
+  }
+
+  private static JsonElement element(Object value) {
+    return switch (value) {
+      case JsonElement element -> element;
+      case Number number -> new JsonPrimitive(number);
+      case Boolean flag -> new JsonPrimitive(flag);
+      case Collection<?> all -> {
+        JsonArray array = new JsonArray();
+        all.forEach(one -> array.add(element(one)));
+        yield array;
+      }
+      default -> new JsonPrimitive(value.toString());
+    };
+  }
+
+  JsonObject of(TypeGraph graph, TypeGraph.Type type) {
+    return switch (type.kind()) {
+      case SCALAR -> scalar(type.name());
+      case BYTES -> object("type", "string", "format", "byte");
+      case OPTIONAL -> nullable(of(graph, graph.part(type, TypeGraph.VALUE)));
+      case LIST -> object("type", "array", "items", of(graph, graph.part(type, TypeGraph.VALUE)));
+      case MAP -> map(graph, type);
+      case ENUM, RECORD, VARIANTS -> object("$ref", "#/components/schemas/" + name(graph, type));
+    };
+  }
+
+  /// A reference cannot have other members.
+  static JsonObject nullable(JsonObject schema) {
+    JsonObject result = schema.has("$ref") ? object("allOf", List.of(schema)) : schema;
+    result.addProperty("nullable", true);
+    return result;
+  }
+
+  private static JsonObject scalar(String name) {
+    return switch (name) {
+      case "boolean", "Boolean" -> object("type", "boolean");
+      case "byte", "Byte" -> integer(Byte.MIN_VALUE, Byte.MAX_VALUE);
+      case "short", "Short" -> integer(Short.MIN_VALUE, Short.MAX_VALUE);
+      case "int", "Integer" -> integer(Integer.MIN_VALUE, Integer.MAX_VALUE);
+      case "long", "Long" -> object("type", "integer", "format", "int64");
+      case "BigInteger" -> object("type", "integer");
+      case "float", "Float" -> object("type", "number", "format", "float");
+      case "double", "Double" -> object("type", "number", "format", "double");
+      case "BigDecimal" -> object("type", "number");
+      case "char", "Character" -> object("type", "string", "minLength", 1, "maxLength", 1);
+      case "String" -> object("type", "string");
+      case "Void" -> object("nullable", true, "description", "Always null.");
+      default ->
+          TEXT_FORMATS.containsKey(name)
+              ? object("type", "string", "format", TEXT_FORMATS.get(name))
+              : object("type", "string", "description", "A java.time." + name + " in ISO 8601.");
+    };
+  }
+
+  private static JsonObject integer(int min, int max) {
+    return object("type", "integer", "format", "int32", "minimum", min, "maximum", max);
+  }
+
+  private JsonObject map(TypeGraph graph, TypeGraph.Type type) {
+    TypeGraph.Type key = graph.part(type, TypeGraph.KEY);
+    if (key.kind() == TypeGraph.Kind.SCALAR || key.kind() == TypeGraph.Kind.ENUM) {
+      return object(
+          "type", "object", "additionalProperties", of(graph, graph.part(type, TypeGraph.VALUE)));
+    }
+    JsonObject pair = object("type", "array", "items", object(), "minItems", 2, "maxItems", 2);
+    return object(
+        "type",
+        "array",
+        "items",
+        pair,
+        "description",
+        "The entries of a " + graph.nameOf(type) + ".");
+  }
+
+  private String name(TypeGraph graph, TypeGraph.Type type) {
+    String structure = structure(graph, type);
+    String known = names.get(structure);
+    if (known != null) {
+      return known;
+    }
+    String base = type.name().replaceAll("[^\\w.-]", "_");
+    String name = base;
+    for (int i = 2; !taken.add(name); i++) {
+      name = base + i;
+    }
+    names.put(structure, name);
+    components.add(name, definition(graph, type));
+    return name;
+  }
+
+  /// Lists all types that can be reached, in an order that does not depend on the rest of the
+  /// graph.
+  private static String structure(TypeGraph graph, TypeGraph.Type root) {
+    List<TypeGraph.Type> order = new ArrayList<>(List.of(root));
+    IdentityHashMap<TypeGraph.Type, Integer> positions = new IdentityHashMap<>(Map.of(root, 0));
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < order.size(); i++) {
+      TypeGraph.Type type = order.get(i);
+      text.append(type.kind()).append(type.name()).append(type.optional());
+      for (String name : type.parts().keySet()) {
+        TypeGraph.Type part = type.kind() == TypeGraph.Kind.ENUM ? type : graph.part(type, name);
+        if (positions.putIfAbsent(part, order.size()) == null) {
+          order.add(part);
+        }
+        text.append(' ').append(name).append('=').append(positions.get(part));
+      }
+    }
+    return text.toString();
+  }
+
+  private JsonObject definition(TypeGraph graph, TypeGraph.Type type) {
+    if (type.kind() == TypeGraph.Kind.ENUM) {
+      return object("type", "string", "enum", type.parts().keySet());
+    }
+    JsonObject properties = new JsonObject();
+    for (String name : type.parts().keySet()) {
+      JsonObject schema = of(graph, graph.part(type, name));
+      properties.add(name, type.optional().contains(name) ? nullable(schema) : schema);
+    }
+    if (type.kind() == TypeGraph.Kind.VARIANTS) {
+      return object(
+          "type", "object", "properties", properties, "minProperties", 1, "maxProperties", 1);
+    }
+    JsonObject schema = object("type", "object", "properties", properties);
+    List<String> required =
+        type.parts().keySet().stream().filter(it -> !type.optional().contains(it)).toList();
+    if (!required.isEmpty()) {
+      schema.add("required", element(required));
+    }
+    return schema;
+  }
+}

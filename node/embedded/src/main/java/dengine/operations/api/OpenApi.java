@@ -1,0 +1,158 @@
+package dengine.operations.api;
+
+import static dengine.operations.api.JsonSchemas.object;
+
+import com.google.gson.JsonObject;
+import dengine.json.TypeGraph;
+import dengine.machine.service.Sender;
+import dengine.machine.service.ServiceTypes;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/// Describes the HTTP routes of a service in OpenAPI 3.0, which more generators support than 3.1.
+/// Used once.
+final class OpenApi {
+  static final String ERROR = "ApiError";
+
+  private final ServiceTypes<?, ?> types;
+  private final JsonSchemas schemas = new JsonSchemas();
+  private final JsonObject paths = new JsonObject();
+  private final Set<String> operations = new HashSet<>();
+
+  OpenApi(ServiceTypes<?, ?> types) {
+    this.types = types;
+  }
+
+  JsonObject document() {
+    addRequests(false);
+    addRequests(true);
+    types.describeEvents().ifPresent(this::addEvents);
+    JsonObject text = object("type", "string");
+    schemas.components.add(
+        ERROR,
+        object(
+            "type",
+            "object",
+            "required",
+            List.of("error", "message"),
+            "properties",
+            object("error", text, "message", text)));
+    JsonObject components = object("schemas", schemas.components);
+    JsonObject document =
+        object(
+            "openapi",
+            "3.0.3",
+            "info",
+            object("title", types.name(), "version", String.valueOf(types.parts.version)),
+            "paths",
+            paths,
+            "components",
+            components);
+    if (types.parts.tables != null) {
+      components.add(
+          "securitySchemes",
+          object(
+              "password", object("type", "http", "scheme", "basic"),
+              "token", object("type", "http", "scheme", "bearer")));
+      List<JsonObject> any =
+          List.of(object(), object("password", List.of()), object("token", List.of()));
+      document.add("security", object("any", any).get("any"));
+    }
+    return document;
+  }
+
+  private void addRequests(boolean areQueries) {
+    TypeGraph all = types.describe(areQueries);
+    types
+        .describeResults(areQueries)
+        .forEach(
+            (name, result) -> {
+              JsonObject body =
+                  content(ServiceApi.JSON, schemas.of(all, all.part(all.root(), name)));
+              JsonObject success = object("description", "The result.");
+              if (!result.root().name().equals("Void")) {
+                success.add("content", content(ServiceApi.JSON, schemas.of(result, result.root())));
+              }
+              boolean hasKey = !areQueries && types.parts.tables != null;
+              JsonObject operation =
+                  operation(name, hasKey ? List.of(idempotencyKey()) : List.of(), success);
+              operation.add("requestBody", object("required", true, "content", body));
+              paths.add(
+                  path((areQueries ? "queries/" : "commands/") + name), object("post", operation));
+            });
+  }
+
+  private static JsonObject idempotencyKey() {
+    return object(
+        "name", "Idempotency-Key",
+        "in", "header",
+        "description", "For 24 hours, a retry with the same key gets the original response.",
+        "schema", object("type", "string", "minLength", 1, "maxLength", Sender.MAX_KEY_LENGTH));
+  }
+
+  private void addEvents(TypeGraph events) {
+    String event = schemas.of(events, events.root()).get("$ref").getAsString();
+    JsonObject number = object("type", "integer", "format", "int64", "minimum", 0);
+    List<JsonObject> parameters =
+        List.of(
+            object(
+                "name",
+                "after",
+                "in",
+                "query",
+                "schema",
+                number,
+                "description",
+                "The last event that was seen. By default, the newest one."),
+            object(
+                "name",
+                "Last-Event-ID",
+                "in",
+                "header",
+                "schema",
+                number,
+                "description",
+                "Takes precedence over `after`."));
+    JsonObject success =
+        object(
+            "description",
+            "Server-sent events. The id is the event's number, and the data is a " + event + ".",
+            "content",
+            content("text/event-stream", object("type", "string")));
+    paths.add(path("events"), object("get", operation("FollowEvents", parameters, success)));
+  }
+
+  private JsonObject operation(String name, List<JsonObject> parameters, JsonObject success) {
+    String id = name;
+    for (int i = 2; !operations.add(id); i++) {
+      id = name + i;
+    }
+    JsonObject responses = object("200", success);
+    JsonObject error = content(ServiceApi.JSON, object("$ref", "#/components/schemas/" + ERROR));
+    ApiErrors.MEANINGS.forEach(
+        (status, meaning) ->
+            responses.add(
+                String.valueOf(status), object("description", meaning, "content", error)));
+    responses.add(
+        "413",
+        object("description", "The body is too large, or too many large ones are arriving."));
+    return object(
+        "operationId",
+        id,
+        "tags",
+        List.of(types.name()),
+        "parameters",
+        parameters,
+        "responses",
+        responses);
+  }
+
+  private String path(String rest) {
+    return "/services/" + types.name() + "/" + rest;
+  }
+
+  private static JsonObject content(String type, JsonObject schema) {
+    return object(type, object("schema", schema));
+  }
+}

@@ -1,0 +1,227 @@
+package dengine.operations.api;
+
+import dengine.api.Bytes;
+import dengine.api.ClusterUnavailableException;
+import dengine.api.DEngineException;
+import dengine.api.InvalidRequestException;
+import dengine.api.OutcomeUnknownException;
+import dengine.api.PermissionDeniedException;
+import dengine.api.RateLimitedException;
+import dengine.api.ResultUnavailableException;
+import dengine.grpc.auth.AuditLog;
+import dengine.grpc.auth.HttpCallers;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ServiceGateway;
+import dengine.json.TypeGraph;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Caller;
+import dengine.kv.access.CallerAware;
+import dengine.machine.service.Sender;
+import dengine.machine.service.ServiceTypes;
+import dengine.operations.http.HttpEndpoints;
+import dengine.operations.http.HttpPost;
+import dengine.operations.http.HttpQuery;
+import dengine.operations.http.HttpReply;
+import dengine.proto.v1.QueryRequest;
+import dengine.proto.v1.SubmitRequest;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+
+/// The HTTP routes of one service, under `/services/NAME/`. Thread-safe.
+public final class ServiceApi {
+  static final String JSON = "application/json";
+
+  /// Of the port's 256 connections, some must remain for probes.
+  private static final int MAX_CALLS = 128;
+
+  private static final int MAX_STREAMS = 64;
+  private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
+
+  /// What the routes of all services share.
+  ///
+  /// @param users empty if the node has none
+  /// @param certificatesDecide whether clients need a certificate, which HTTP does not ask for
+  public record Port(
+      HttpEndpoints http,
+      ServiceGateway gateway,
+      HttpCallers callers,
+      Optional<CallerAware> users,
+      boolean certificatesDecide) {}
+
+  private final Port port;
+  private final ServiceTypes<?, ?> types;
+  private final Semaphore calls;
+  private final Semaphore streams;
+
+  private ServiceApi(Port port, ServiceTypes<?, ?> types, Semaphore calls, Semaphore streams) {
+    this.port = port;
+    this.types = types;
+    this.calls = calls;
+    this.streams = streams;
+  }
+
+  /// Registers the routes of a node's services.
+  public static void register(Port port, List<ServiceTypes<?, ?>> services) {
+    Semaphore calls = new Semaphore(MAX_CALLS);
+    Semaphore streams = new Semaphore(MAX_STREAMS);
+    services.forEach(types -> new ServiceApi(port, types, calls, streams).register());
+  }
+
+  private void register() {
+    String base = "/services/" + types.name() + "/";
+    registerRequests(base + "commands/", false);
+    registerRequests(base + "queries/", true);
+    if (types.hasEvents()) {
+      port.http.serve(base + "events", query -> admit(query, pipeline -> events(pipeline, query)));
+    }
+    HttpReply document = new HttpReply(200, JSON, new OpenApi(types).document().toString());
+    port.http.serve(base + "openapi.json", query -> admit(query, unused -> document));
+  }
+
+  private void registerRequests(String base, boolean areQueries) {
+    TypeGraph all = types.describe(areQueries);
+    for (String name : all.root().parts().keySet()) {
+      TypeGraph.Check check = all.checkComplete(all.part(all.root(), name));
+      port.http.servePost(
+          base + name,
+          post ->
+              admit(
+                  post.query(),
+                  pipeline -> {
+                    port.gateway.requirePermission(pipeline, types.name(), areQueries, name);
+                    return call(pipeline, post, name, check, areQueries);
+                  }));
+    }
+  }
+
+  private HttpReply admit(HttpQuery query, Function<RequestPipeline, HttpReply> route) {
+    if (!calls.tryAcquire()) {
+      return ApiErrors.of(busy(MAX_CALLS + " requests"));
+    }
+    try {
+      String origin = query.client().getHostAddress();
+      return route.apply(port.gateway.callsOf(authenticate(query, origin), origin));
+    } catch (DEngineException failure) {
+      return ApiErrors.of(failure);
+    } finally {
+      calls.release();
+    }
+  }
+
+  private static RateLimitedException busy(String limit) {
+    return new RateLimitedException(
+        "this node has reached its limit of " + limit + " over HTTP", Duration.ofSeconds(1));
+  }
+
+  private Caller authenticate(HttpQuery query, String origin) {
+    if (port.users.filter(users -> !users.hasCaughtUp()).isPresent()) {
+      throw new ClusterUnavailableException("the node has not caught up with its cluster yet");
+    }
+    AccessRules rules = port.callers.rules();
+    // Without credentials, a page could also pass for this origin by pointing its own name here.
+    boolean mayBeDisguised =
+        !rules.isEnabled() && query.headers().containsKey("origin") && !query.isLocal();
+    if (query.isFromOtherOrigin() || mayBeDisguised) {
+      AuditLog.rejected("", origin, "http-service");
+      throw new PermissionDeniedException("a web page of another origin cannot use a service");
+    }
+    if (!rules.isEnabled() && port.certificatesDecide) {
+      throw new PermissionDeniedException(
+          "this cluster requires client certificates, which its HTTP port cannot check; use"
+              + " gRPC, or"
+              + " enable authentication");
+    }
+    Caller caller;
+    try {
+      caller =
+          rules.isEnabled()
+              ? port.callers.caller(query.authorization(), origin, rules)
+              : Caller.NOBODY;
+    } catch (PermissionDeniedException wrong) {
+      throw new PermissionDeniedException(String.valueOf(wrong.getMessage()), true);
+    }
+    if (rules.isEnabled() && !rules.knows(caller)) {
+      throw rules.denial(caller, "use a service");
+    }
+    return caller;
+  }
+
+  private HttpReply call(
+      RequestPipeline pipeline,
+      HttpPost post,
+      String name,
+      TypeGraph.Check check,
+      boolean isQuery) {
+    String type = post.query().headers().getOrDefault("content-type", "");
+    if (!type.split(";", -1)[0].strip().equalsIgnoreCase(JSON)) {
+      return ApiErrors.reply(415, "invalid", "send the header Content-Type: " + JSON);
+    }
+    String json = "{\"" + name + "\":" + checkedBody(post, check) + "}";
+    if (isQuery) {
+      var query = QueryRequest.newBuilder().setService(types.name()).setQuery(json);
+      return reply(await(port.gateway.query(pipeline, query.build())));
+    }
+    var command = SubmitRequest.newBuilder().setService(types.name()).setCommand(json);
+    Optional.ofNullable(post.query().headers().get("idempotency-key"))
+        .map(key -> Sender.withKey(key.replaceFirst("^\"(.*)\"$", "$1")).key())
+        .ifPresent(command::setIdempotencyKey);
+    return reply(await(port.gateway.submit(pipeline, command.build())));
+  }
+
+  private static String checkedBody(HttpPost post, TypeGraph.Check check) {
+    byte[] body = post.body().length() == 0 ? new byte[] {'{', '}'} : post.body().unsafeArray();
+    int from = post.body().startsWith(Bytes.wrap(BYTE_ORDER_MARK)) ? BYTE_ORDER_MARK.length : 0;
+    try {
+      check.require(body, from);
+    } catch (IOException malformed) {
+      throw new InvalidRequestException(String.valueOf(malformed.getMessage()));
+    }
+    return new String(body, from, body.length - from, StandardCharsets.UTF_8);
+  }
+
+  /// Waits for a call that has a deadline of its own.
+  static <T> T await(CompletableFuture<T> call) {
+    try {
+      return call.get();
+    } catch (ExecutionException failed) {
+      throw failed.getCause() instanceof DEngineException known
+          ? known
+          : new OutcomeUnknownException("the call has failed: " + failed.getCause(), failed);
+    } catch (InterruptedException portClosed) {
+      throw new OutcomeUnknownException("the node is stopping", portClosed);
+    }
+  }
+
+  private static HttpReply reply(RemoteService.Response response) {
+    return switch (response.kind()) {
+      case RESULT -> new HttpReply(200, JSON, response.text());
+      case REJECTED -> ApiErrors.reply(409, "rejected", response.text());
+      case FAILED -> ApiErrors.reply(500, "failed", response.text());
+      case FORGOTTEN ->
+          ApiErrors.of(
+              new ResultUnavailableException("the command was applied, but its result is lost"));
+      case EXPIRED ->
+          ApiErrors.of(new OutcomeUnknownException("the command may have been applied"));
+    };
+  }
+
+  private HttpReply events(RequestPipeline pipeline, HttpQuery query) {
+    if (!streams.tryAcquire()) {
+      throw busy(MAX_STREAMS + " event streams");
+    }
+    try {
+      return new EventStream(port.gateway, pipeline, types.name(), streams::release).open(query);
+    } catch (RuntimeException failure) {
+      streams.release();
+      throw failure;
+    }
+  }
+}

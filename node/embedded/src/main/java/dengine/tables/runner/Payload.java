@@ -1,0 +1,89 @@
+package dengine.tables.runner;
+
+import dengine.machine.service.EntryCodec;
+import dengine.machine.service.Sender;
+import dengine.machine.service.ServiceEntry;
+import dengine.machine.service.ServiceTypes;
+import dengine.tables.schema.KeyFormat;
+import dengine.tables.state.Keys;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+
+/// What a [Request] asks for. The first byte tells the kinds apart; no JSON begins with any of
+/// them.
+public sealed interface Payload {
+  /// The length of a stored idempotency key.
+  int KEY_BYTES = 16;
+
+  /// A command. Without a user and a key it is only its JSON, and otherwise `0x10 user keyLength:1
+  /// key fingerprint:8 json`.
+  ///
+  /// @param user empty for none
+  /// @param key a hash of the user and the idempotency key; empty for none
+  /// @param fingerprint of the command, by which a reused key is recognized
+  record Call(byte[] json, String user, byte[] key, long fingerprint) implements Payload {
+
+    /// Describes a command that has been checked against the types.
+    public static Call of(ServiceTypes<?, ?> types, Object command, byte[] json, Sender sender) {
+      if (sender.key().isEmpty()) {
+        return new Call(json, sender.user(), new byte[0], 0);
+      }
+      byte[] key = new byte[KEY_BYTES];
+      sender.scoped(sender.key().getBytes(StandardCharsets.UTF_16BE)).get(key);
+      return new Call(json, sender.user(), key, types.commands.digest(command));
+    }
+  }
+
+  /// An entry about a consumer, in the format of [EntryCodec].
+  record OfConsumer(ServiceEntry entry) implements Payload {}
+
+  /// An operator's decision about a failed timer: `0x11 id` to retry it, or `0x12 id`.
+  record OfTimer(String id, boolean retries) implements Payload {}
+
+  /// Converts it to bytes.
+  default byte[] encode() {
+    return switch (this) {
+      case Call call when call.user.isEmpty() && call.key.length == 0 -> call.json;
+      case Call call ->
+          Fields.write(
+              out -> {
+                out.writeByte(0x10);
+                out.writeUTF(call.user);
+                out.writeByte(call.key.length);
+                out.write(call.key);
+                out.writeLong(call.fingerprint);
+                out.write(call.json);
+              });
+      case OfConsumer(ServiceEntry entry) -> EntryCodec.encodeOwn(entry);
+      case OfTimer(String id, boolean retries) ->
+          Keys.concat(new byte[] {(byte) (retries ? 0x11 : 0x12)}, KeyFormat.utf8(id));
+    };
+  }
+
+  /// Reads what [#encode] has written.
+  static Payload decode(byte[] bytes) {
+    int kind = bytes.length == 0 ? 0 : bytes[0];
+    if (EntryCodec.isAboutConsumer(bytes)) {
+      return new OfConsumer(EntryCodec.consumerEntry(bytes));
+    }
+    if (kind == 0x11 || kind == 0x12) {
+      return new OfTimer(
+          new String(bytes, 1, bytes.length - 1, StandardCharsets.UTF_8), kind == 0x11);
+    }
+    if (kind != 0x10) {
+      return new Call(bytes, "", new byte[0], 0);
+    }
+    try (DataInputStream in =
+        new DataInputStream(new ByteArrayInputStream(bytes, 1, bytes.length))) {
+      String user = in.readUTF();
+      byte[] key = in.readNBytes(in.readUnsignedByte());
+      long fingerprint = in.readLong();
+      return new Call(in.readAllBytes(), user, key, fingerprint);
+    } catch (IOException truncated) {
+      throw new UncheckedIOException(truncated);
+    }
+  }
+}

@@ -1,0 +1,163 @@
+// The application's services: their commands, tables, timers, consumers and events.
+
+import {get, live} from './api.js';
+import {samples} from './cluster.js';
+import {badge, button, card, error, facts, h, table} from './dom.js';
+import {count, duration, number} from './format.js';
+import {go, link, pager, reload} from './routes.js';
+
+/** Rates are averages over this many polls. */
+const WINDOW = 6;
+const MAX_CHARS = 400;
+
+// The parameters of a route are byte strings.
+const toRoute = text => String.fromCharCode(...new TextEncoder().encode(text));
+const fromRoute = (bytes = '') =>
+  new TextDecoder().decode(Uint8Array.from(bytes, byte => byte.charCodeAt(0)));
+
+const serviceLink = name => link('service', {service: toRoute(name)}, name);
+const json = text => text.length <= MAX_CHARS ? h('code', text)
+  : h('details', h('summary', h('code', `${text.slice(0, MAX_CHARS / 4)}…`)), h('pre', text));
+
+async function find(name) {
+  const found = (await get('services')).services.find(service => service.name === name);
+  if (!found) {
+    throw new Error('This node has no such service, or you may not use it.');
+  }
+  return found;
+}
+
+const problemsOf = ({name}) => (samples.at(-1)?.members ?? []).flatMap(member =>
+  (member.serviceProblems ?? []).filter(problem => problem.startsWith(`service ${name}: `))
+    .map(problem => `Node ${member.id}: ${problem.slice(`service ${name}: `.length)}.`));
+
+const state = service =>
+  problemsOf(service).length > 0 ? badge('needs attention', 'bad') : badge('healthy', 'good');
+
+export const servicesView = () => [
+  h('div.bar', h('h1', 'Services')),
+  card('', live(async () => table([
+    ['Service', service => serviceLink(service.name)],
+    ['Kind', service => service.hasTables ? 'tables' : 'plain fields'],
+    ['Events', service => number(service.lastEvent), '.number'],
+    ['Timers', service => number(service.timers), '.number'],
+    ['State', state],
+  ], (await get('services')).services, 'No services that you can use.'))),
+];
+
+/** By how much a command's counters have risen on all members, and in how many seconds. */
+function recent(service, command) {
+  const [first, last] = [samples.at(-Math.min(WINDOW, samples.length)), samples.at(-1)];
+  const counters = (sample, id) => sample.members.find(member => member.id === id)?.commands
+    ?.find(one => one.service === service && one.command === command);
+  const sums = {calls: 0, micros: 0, rejected: 0, failed: 0, total: 0};
+  for (const {id} of last.members) {
+    const [before, now] = [counters(first, id), counters(last, id)];
+    sums.total += now?.calls ?? 0;
+    if (before && now && now.calls >= before.calls) { // Otherwise the member has restarted.
+      ['calls', 'micros', 'rejected', 'failed'].forEach(key => sums[key] += now[key] - before[key]);
+    }
+  }
+  return {...sums, seconds: (last.receivedAt - first.receivedAt) / 1000};
+}
+
+const rate = key => row => row.seconds > 0 ? number(row[key] / row.seconds) : '–';
+
+const COMMANDS = [
+  ['Command', row => h('code', row.signature)],
+  ['Calls/s', rate('calls'), '.number'],
+  ['Latency', row => row.calls > 0 ? duration(row.micros / row.calls / 1000) : '–', '.number'],
+  ['Rejected/s', rate('rejected'), '.number'],
+  ['Failed/s', rate('failed'), '.number'],
+  ['Since start', row => number(row.total), '.number'],
+];
+
+const CONSUMERS = [
+  ['Consumer', consumer => consumer.name],
+  ['Position', consumer => number(consumer.position), '.number'],
+  ['Lag', consumer => number(consumer.lag), '.number'],
+];
+
+const tables = service => table([
+  ['Table', ({name}) => link('rows', {service: toRoute(service.name), table: toRoute(name)}, name)],
+  ['Rows', ({rows}) => number(rows), '.number'],
+], service.tables, 'No tables that you can read.');
+
+const timerLink = (service, total, failed) =>
+  link('timers', {service: toRoute(service.name), failed}, number(total), failed && '.bad');
+
+function summary(service) {
+  return [
+    problemsOf(service).map(error),
+    facts({
+      'State': state(service),
+      'Pending timers': timerLink(service, service.timers, ''),
+      'Failed timers': service.failedTimers > 0 ? timerLink(service, service.failedTimers, '1') : '0',
+      'Newest event': number(service.lastEvent),
+    }),
+    card('Commands', table(COMMANDS,
+      service.commands.map(command => ({...command, ...recent(service.name, command.name)})),
+      'No commands that you can submit.')),
+    service.hasTables && card('Tables', tables(service)),
+    service.hasEvents && card('Consumers', table(CONSUMERS, service.consumers, 'No consumers.')),
+  ];
+}
+
+async function events({name, firstEvent, lastEvent}) {
+  const page = await get('events', {service: name, first: firstEvent, last: lastEvent});
+  return table([
+    ['Number', event => number(event.number), '.number'],
+    ['Event', event => h('code', event.value)],
+  ], page.events.reverse(), 'No events.');
+}
+
+export async function serviceView(parameters) {
+  const name = fromRoute(parameters.service);
+  const {hasEvents} = await find(name);
+  return [
+    h('nav.crumbs', link('services', {}, 'Services')),
+    h('div.bar', h('h1', name)),
+    live(async () => summary(await find(name))),
+    hasEvents && card('Recent events', live(async () => events(await find(name)))),
+  ];
+}
+
+const heading = (service, title) => [
+  h('nav.crumbs', link('services', {}, 'Services'), serviceLink(service)),
+  h('div.bar', h('h1', title), button('Refresh', reload)),
+];
+
+export async function rowsView({service, table: name, key = '', from = ''}) {
+  const page = await get('rows',
+    {service: fromRoute(service), table: fromRoute(name), key: fromRoute(key), from});
+  const search = h('input', {
+    'type': 'search', 'value': fromRoute(key), 'aria-label': 'Start at key',
+    'placeholder': 'Start at key',
+  });
+  const onsubmit = event => {
+    event.preventDefault();
+    go('rows', {service, table: name, key: toRoute(search.value)});
+  };
+  return [
+    heading(fromRoute(service), fromRoute(name)),
+    card('', h('form.bar', {onsubmit}, search, h('button', 'Go')),
+      pager(count(page.rows.length, 'row'), 'rows', {service, table: name, key, from}, page.next),
+      table([['Key', row => json(row.key)], ['Row', row => json(row.value)]], page.rows, 'No rows.')),
+  ];
+}
+
+const TIMERS = [
+  ['Id', timer => json(timer.id)],
+  ['Due in', timer => timer.dueInMs > 0 ? duration(timer.dueInMs) : 'now', '.number'],
+  ['Failures', timer => timer.failures > 0 ? badge(number(timer.failures), 'bad') : '0', '.number'],
+  ['Timer', timer => json(timer.value)],
+];
+
+export async function timersView({service, failed = '', from = ''}) {
+  const page = await get('timers', {service: fromRoute(service), failed, from});
+  return [
+    heading(fromRoute(service), failed ? 'Failed timers' : 'Timers'),
+    card('', pager(count(page.timers.length, 'timer'), 'timers', {service, failed, from}, page.next),
+      table(TIMERS, page.timers, 'No timers on this page.')),
+  ];
+}

@@ -1,0 +1,179 @@
+package dengine.grpc.service;
+
+import dengine.api.PermissionDeniedException;
+import dengine.grpc.auth.AuditedCall;
+import dengine.grpc.auth.CallerInterceptor;
+import dengine.grpc.call.RemoteAddressInterceptor;
+import dengine.grpc.call.RequestCounter;
+import dengine.grpc.call.ServiceOptions;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.request.Metering;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.request.RequestPipelines;
+import dengine.grpc.service.ServicePermissions.Part;
+import dengine.kv.access.Caller;
+import dengine.kv.access.CallerAware;
+import dengine.proto.v1.FetchEvents;
+import dengine.proto.v1.InterveneRequest;
+import dengine.proto.v1.InterveneResponse;
+import dengine.proto.v1.ListServicesResponse;
+import dengine.proto.v1.ListTimersRequest;
+import dengine.proto.v1.QueryRequest;
+import dengine.proto.v1.ReadRowsRequest;
+import dengine.proto.v1.RowPage;
+import dengine.proto.v1.SubmitRequest;
+import dengine.proto.v1.TimerPage;
+import io.grpc.ServerInterceptors;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The services of a node, for HTTP, the console and the operators' tools. It checks permissions
+/// and writes the audit log as the gRPC calls do. Its futures fail with a `DEngineException`, which
+/// is not wrapped. Thread-safe.
+public final class ServiceGateway implements AutoCloseable {
+  private final ServiceRouter router;
+  private final ServiceCalls calls;
+  private final ServiceOptions options;
+
+  /// @param services at least one
+  /// @param users null if the node has none
+  public ServiceGateway(
+      List<RemoteService> services, @Nullable CallerAware users, ServiceOptions options) {
+    this.router = new ServiceRouter(services, new ServicePermissions(users));
+    this.calls = new ServiceCalls(router, options, 0, () -> 0);
+    this.options = options;
+    services.forEach(RemoteService::open);
+  }
+
+  /// The pipeline for the calls of an authenticated user.
+  public RequestPipeline callsOf(Caller caller, String origin) {
+    var members = new ServicePort.WithoutKeys(router.services().getFirst());
+    return RequestPipeline.uncounted(members, caller, origin, options.defaultDeadline());
+  }
+
+  /// Fails unless the caller may use a command or a query, before its body is looked at.
+  public void requirePermission(
+      RequestPipeline pipeline, String service, boolean isQuery, String name) {
+    try {
+      router
+          .permissions()
+          .require(pipeline.caller(), service, isQuery ? Part.QUERY : Part.COMMAND, () -> name);
+    } catch (PermissionDeniedException denied) {
+      pipeline.trackByName(Metering.NONE, isQuery ? "query" : "submit", () -> name).report(denied);
+      throw denied;
+    }
+  }
+
+  /// Applies a command.
+  public CompletableFuture<RemoteService.Response> submit(
+      RequestPipeline pipeline, SubmitRequest request) {
+    return calls.submit(pipeline, request);
+  }
+
+  /// Runs a query.
+  public CompletableFuture<RemoteService.Response> query(
+      RequestPipeline pipeline, QueryRequest request) {
+    return calls.query(pipeline, request);
+  }
+
+  /// Fetches the next page of events.
+  public CompletableFuture<RemoteService.Events> events(
+      RequestPipeline pipeline, FetchEvents request) {
+    return calls.events(pipeline, request);
+  }
+
+  /// Describes the services that a caller may know about. May wait for the disk.
+  public ListServicesResponse list(Caller caller) {
+    ListServicesResponse.Builder response = ListServicesResponse.newBuilder();
+    for (RemoteService service : router.services()) {
+      router
+          .permissions()
+          .visible(caller, service.inspector().describe())
+          .ifPresent(response::addServices);
+    }
+    router.services().getFirst().leader().ifPresent(it -> response.setLeaderAddress(it.address()));
+    return response.build();
+  }
+
+  /// Reads a page of timers.
+  public CompletableFuture<TimerPage> timers(RequestPipeline pipeline, ListTimersRequest request) {
+    return read(
+        pipeline,
+        request.getService(),
+        Part.TIMERS,
+        "",
+        it -> it.timers(request, pipeline.deadline()));
+  }
+
+  /// Reads a page of rows.
+  public CompletableFuture<RowPage> rows(RequestPipeline pipeline, ReadRowsRequest request) {
+    return read(
+        pipeline,
+        request.getService(),
+        Part.TABLE,
+        request.getTable(),
+        it -> it.rows(request, pipeline.deadline()));
+  }
+
+  private <T> CompletableFuture<T> read(
+      RequestPipeline pipeline,
+      String service,
+      Part part,
+      String name,
+      Function<ServiceInspector, CompletableFuture<T>> read) {
+    String call = part == Part.TABLE ? "rows" : "timers";
+    var tracked = pipeline.track(Metering.NONE, call, () -> (service + " " + name).strip());
+    CompletableFuture<T> result =
+        ServiceCalls.call(
+            () -> {
+              RemoteService found = router.named(service);
+              router.permissions().require(pipeline.caller(), found.name(), part, () -> name);
+              return read.apply(found.inspector());
+            });
+    var unused = result.whenComplete((page, failure) -> tracked.report(failure));
+    return result;
+  }
+
+  /// The call that carries it is audited.
+  CompletableFuture<InterveneResponse> intervene(
+      RequestPipeline pipeline, InterveneRequest request) {
+    return ServiceCalls.call(
+        () -> {
+          router.permissions().requireAdministrator(pipeline.caller());
+          return router
+              .named(request.getService())
+              .inspector()
+              .intervene(request, pipeline.deadline());
+        });
+  }
+
+  /// Serves `dengine.v1.ServiceTools` on a node's port.
+  ///
+  /// @param gateway null to reject its calls, because the tools are off
+  /// @param blocking runs what may wait for the disk
+  public static void serveTools(
+      GrpcTransport transport,
+      @Nullable ServiceGateway gateway,
+      @Nullable CallerAware users,
+      Executor blocking) {
+    var rpcs = new ServiceToolRpcs(gateway, MemberServices.portOf(transport), blocking);
+    var service = ServerInterceptors.intercept(rpcs.bindService(), new RemoteAddressInterceptor());
+    var callers = new CallerInterceptor(users, transport.trust());
+    transport.server().register(callers.guard(AuditedCall.around(service)), false);
+  }
+
+  /// The pipelines of gRPC calls.
+  RequestPipelines pipelines(RequestCounter counter) {
+    return new RequestPipelines(
+        new ServicePort.WithoutKeys(router.services().getFirst()), options, counter);
+  }
+
+  /// Ends the calls that wait for events.
+  @Override
+  public void close() {
+    router.services().forEach(RemoteService::close);
+  }
+}

@@ -1,0 +1,37 @@
+package dengine.grpc.service;
+
+import dengine.proto.v1.CommandCount;
+import dengine.proto.v1.InterveneRequest;
+import dengine.proto.v1.InterveneResponse;
+import dengine.proto.v1.ListTimersRequest;
+import dengine.proto.v1.ReadRowsRequest;
+import dengine.proto.v1.RowPage;
+import dengine.proto.v1.ServiceInfo;
+import dengine.proto.v1.TimerPage;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// An application's replicated service on one node, as its operators use it; see
+/// `service_tools.proto`. It checks no permissions. A method may throw a `DEngineException`, or its
+/// future may fail with one. Thread-safe.
+public interface ServiceInspector {
+
+  /// Describes the service. May wait for the disk.
+  ServiceInfo describe();
+
+  /// What is wrong with the service on this node, one sentence each.
+  List<String> problems();
+
+  /// The commands that were submitted through this node.
+  List<CommandCount> commandCounts();
+
+  /// Reads a page of timers.
+  CompletableFuture<TimerPage> timers(ListTimersRequest request, Duration deadline);
+
+  /// Reads a page of rows.
+  CompletableFuture<RowPage> rows(ReadRowsRequest request, Duration deadline);
+
+  /// Makes a change.
+  CompletableFuture<InterveneResponse> intervene(InterveneRequest request, Duration deadline);
+}

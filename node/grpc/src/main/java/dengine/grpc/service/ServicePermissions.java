@@ -1,0 +1,94 @@
+package dengine.grpc.service;
+
+import dengine.api.Bytes;
+import dengine.api.Role;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.Caller;
+import dengine.kv.access.CallerAware;
+import dengine.proto.v1.ServiceInfo;
+import java.util.Optional;
+import java.util.function.BiPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Decides who may use which part of a service, for every protocol. Thread-safe.
+///
+/// @param users null if the node has none
+record ServicePermissions(@Nullable CallerAware users) {
+
+  /// A kind of part. A permission for it is named `service:NAME/` and its path.
+  enum Part {
+    COMMAND("commands/", "submit"),
+    QUERY("queries/", "run"),
+    EVENTS("events", "subscribe to"),
+    TIMERS("timers", "list"),
+    TABLE("tables/", "read");
+
+    private final String path;
+    private final String verb;
+
+    Part(String path, String verb) {
+      this.path = path;
+      this.verb = verb;
+    }
+  }
+
+  private static String permission(String service, Part part, String name) {
+    return AccessRules.SERVICES + service + "/" + part.path + name;
+  }
+
+  /// @param name of the command, query or table; otherwise empty
+  boolean permits(Caller caller, String service, Part part, Supplier<String> name) {
+    AccessRules rules = rules();
+    return rules.isAdministrator(caller)
+        || rules.mayUseService(
+            caller, Bytes.of(permission(service, part, name.get())), part == Part.COMMAND);
+  }
+
+  void require(Caller caller, String service, Part part, Supplier<String> name) {
+    if (!permits(caller, service, part, name)) {
+      throw rules()
+          .denial(
+              caller,
+              "%s this: that requires %s permission for %s"
+                  .formatted(
+                      part.verb,
+                      part == Part.COMMAND ? "write" : "read",
+                      permission(service, part, name.get())));
+    }
+  }
+
+  void requireAdministrator(Caller caller) {
+    if (!rules().isAdministrator(caller)) {
+      throw rules().denial(caller, "intervene in a service: that requires the role " + Role.ADMIN);
+    }
+  }
+
+  /// What the caller may know about a service; empty if it may use no part of it.
+  Optional<ServiceInfo> visible(Caller caller, ServiceInfo whole) {
+    if (rules().mayMonitor(caller)) {
+      return Optional.of(whole);
+    }
+    BiPredicate<Part, String> may =
+        (part, name) -> permits(caller, whole.getName(), part, () -> name);
+    ServiceInfo.Builder own = whole.toBuilder().clearCommands().clearQueries().clearTables();
+    whole.getCommandsList().stream()
+        .filter(it -> may.test(Part.COMMAND, it.getName()))
+        .forEach(own::addCommands);
+    whole.getQueriesList().stream()
+        .filter(it -> may.test(Part.QUERY, it.getName()))
+        .forEach(own::addQueries);
+    whole.getTablesList().stream()
+        .filter(it -> may.test(Part.TABLE, it.getName()))
+        .forEach(own::addTables);
+    boolean usesAny =
+        own.getCommandsCount() + own.getQueriesCount() + own.getTablesCount() > 0
+            || may.test(Part.EVENTS, "")
+            || may.test(Part.TIMERS, "");
+    return usesAny ? Optional.of(own.build()) : Optional.empty();
+  }
+
+  private AccessRules rules() {
+    return users == null ? AccessRules.NONE : users.rules();
+  }
+}

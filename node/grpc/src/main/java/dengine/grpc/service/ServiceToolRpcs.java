@@ -1,0 +1,79 @@
+package dengine.grpc.service;
+
+import com.google.protobuf.Message;
+import dengine.api.InvalidRequestException;
+import dengine.grpc.call.UnaryResponder;
+import dengine.grpc.call.WireError;
+import dengine.grpc.request.RequestPipeline;
+import dengine.grpc.request.RequestPipelines;
+import dengine.proto.v1.InterveneRequest;
+import dengine.proto.v1.InterveneResponse;
+import dengine.proto.v1.ListServicesRequest;
+import dengine.proto.v1.ListServicesResponse;
+import dengine.proto.v1.ListTimersRequest;
+import dengine.proto.v1.ReadRowsRequest;
+import dengine.proto.v1.RowPage;
+import dengine.proto.v1.ServiceToolsGrpc;
+import dengine.proto.v1.TimerPage;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// The service `dengine.v1.ServiceTools`.
+final class ServiceToolRpcs extends ServiceToolsGrpc.ServiceToolsImplBase {
+  private final @Nullable ServiceGateway gateway;
+  private final @Nullable RequestPipelines pipelines;
+  private final Executor blocking;
+  private final UnaryResponder responder;
+
+  /// @param gateway null if the tools are off
+  /// @param blocking runs what may wait for the disk
+  ServiceToolRpcs(@Nullable ServiceGateway gateway, MemberServices.Port port, Executor blocking) {
+    this.gateway = gateway;
+    this.pipelines = gateway == null ? null : gateway.pipelines(port.requests());
+    this.blocking = blocking;
+    this.responder = new UnaryResponder(port.network(), port.memory());
+  }
+
+  @Override
+  public void listServices(
+      ListServicesRequest request, StreamObserver<ListServicesResponse> caller) {
+    respond(
+        caller,
+        (tools, pipeline) ->
+            CompletableFuture.supplyAsync(() -> tools.list(pipeline.caller()), blocking));
+  }
+
+  @Override
+  public void listTimers(ListTimersRequest request, StreamObserver<TimerPage> caller) {
+    respond(caller, (tools, pipeline) -> tools.timers(pipeline, request));
+  }
+
+  @Override
+  public void readRows(ReadRowsRequest request, StreamObserver<RowPage> caller) {
+    respond(caller, (tools, pipeline) -> tools.rows(pipeline, request));
+  }
+
+  @Override
+  public void intervene(InterveneRequest request, StreamObserver<InterveneResponse> caller) {
+    respond(caller, (tools, pipeline) -> tools.intervene(pipeline, request));
+  }
+
+  private <T extends Message> void respond(
+      StreamObserver<T> caller,
+      BiFunction<ServiceGateway, RequestPipeline, CompletableFuture<T>> call) {
+    Consumer<Throwable> fail = failure -> caller.onError(WireError.of(failure).asDetailedStatus());
+    ServiceGateway tools = gateway;
+    if (tools == null || pipelines == null) {
+      fail.accept(
+          new InvalidRequestException(
+              "the tools for services are off on this node; set monitoring.service_tools = true"));
+      return;
+    }
+    RequestPipeline pipeline = pipelines.forCall();
+    responder.respond(caller, () -> call.apply(tools, pipeline), response -> response, fail);
+  }
+}
