@@ -81,7 +81,7 @@ groups:
           severity: warning
         annotations:
           summary: "The state of node {{ $labels.member }} of {{ $labels.job }} has not been compared for 30 minutes."
-          description: "A divergence would go unnoticed. The node is unreachable or far behind, or an upgrade is unfinished; 'dengine status' shows which."
+          description: "A divergence would go unnoticed. The node is unreachable or far behind, an upgrade is unfinished, or the application's state needs a digest; 'dengine status' shows which."
 
       - alert: DEngineNearlyFull
         expr: dengine_store_used_bytes / dengine_store_limit_bytes > 0.8
@@ -259,3 +259,65 @@ groups:
         annotations:
           summary: "A backup failed on node {{ $labels.node }} of {{ $labels.job }} within the last hour."
           description: "The node retries, and event=backup-failed in its log gives the cause. Check the free space and permissions of backup.directory."
+
+      - alert: DEngineConsumerStalled
+        expr: dengine_service_consumer_stalled_seconds > 60
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A consumer on node {{ $labels.node }} of {{ $labels.job }} has made no progress for {{ $value | humanizeDuration }}."
+          description: "It fails or hangs on one event, and commands are rejected once the feed is full. 'dengine status' names the event. Fix the cause, or use 'dengine service skip'."
+
+      - alert: DEngineConsumerBehind
+        expr: dengine_service_feed_size_bytes > 24 * 1024 * 1024
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The feed on node {{ $labels.node }} of {{ $labels.job }} is filling up behind a consumer."
+          description: "Commands are rejected at 32 MiB. The consumer is too slow, or does not run on the leader; see 'dengine service consumers'."
+
+      - alert: DEngineTimersFail
+        expr: dengine_service_timers_failed > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} timers keep failing on node {{ $labels.node }} of {{ $labels.job }}."
+          description: "Look for event=timer-failed in the leader's log. Deploy a fix, or use 'dengine service cancel-timer'."
+
+      - alert: DEngineHandlersFail
+        expr: increase(dengine_service_failures_total[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "A service's handlers have failed on node {{ $labels.node }} of {{ $labels.job }}."
+          description: "This is a bug in the application. Look for event=command-failed or event=timer-failed in the node's log."
+
+      - alert: DEngineHandlerHangs
+        expr: dengine_service_handler_running_seconds > 30 or dengine_service_handlers_stuck > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A service's handler hangs on node {{ $labels.node }} of {{ $labels.job }}."
+          description: "The node's log has its stack, as event=handler-stalled or event=command-failed. Deploy a fix; only a restart ends the thread."
+
+      - alert: DEngineClockSkew
+        expr: abs(dengine_service_clock_skew_seconds) > 5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of node {{ $labels.node }} of {{ $labels.job }} differs from the majority's by {{ $value | humanizeDuration }}."
+          description: "One wrong clock does no harm, but a majority of them moves the time of day of services. Synchronize the clocks."
+
+      - alert: DEngineServiceTimeAhead
+        expr: dengine_service_time_ahead_seconds > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The time of day of a service on node {{ $labels.node }} of {{ $labels.job }} is {{ $value | humanizeDuration }} ahead."
+          description: "It stands still until the clocks catch up. If they are right, run 'dengine service reset-time'."

@@ -50,9 +50,9 @@ final class ConsoleCheck {
       Browser browser = new Browser(arguments[0], scratch);
       devClusterIsReadOnlyAndShowsMarkupAsText(browser, arguments[1], scratch);
       replicaShowsOnlyTheCluster(browser, scratch);
-      new ConsoleCheck(
-              browser, new SampleCluster(scratch), Files.createDirectories(Path.of(arguments[3])))
-          .run();
+      Path screenshots = Files.createDirectories(Path.of(arguments[3]));
+      ServiceCheck.run(browser, scratch, screenshots);
+      new ConsoleCheck(browser, new SampleCluster(scratch), screenshots).run();
       expect(List.of(), browser.errors);
       System.out.println("The console passed. Screenshots are in " + arguments[3]);
       System.exit(0);

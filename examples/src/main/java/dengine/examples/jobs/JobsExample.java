@@ -14,6 +14,9 @@ final class JobsExample {
   private static final String[] NODES =
       System.getProperty("nodes", "127.0.0.1:9281,127.0.0.1:9282,127.0.0.1:9283").split(",", -1);
 
+  private static final String[] HTTP =
+      System.getProperty("http", "127.0.0.1:9381,127.0.0.1:9382,127.0.0.1:9383").split(",", -1);
+
   private JobsExample() {}
 
   public static void main(String[] arguments) throws InterruptedException {
@@ -39,6 +42,9 @@ final class JobsExample {
             .set("cluster.listen_address", NODES[Integer.parseInt(id) - 1])
             .set("cluster.db_root_dir", "data-" + id)
             .set("cluster.serve_clients", "true")
+            .set("monitoring.http_address", HTTP[Integer.parseInt(id) - 1])
+            .set("monitoring.service_tools", "true")
+            .set("monitoring.service_api", "true")
             .build();
     var engine = EmbeddedEngine.builder(config).service(JobQueue.SERVICE).start();
     var queue = engine.service(JobQueue.SERVICE);

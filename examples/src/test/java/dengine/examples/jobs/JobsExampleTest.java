@@ -210,7 +210,12 @@ final class JobsExampleTest {
 
   private Launcher program(String... arguments) {
     List<String> options =
-        List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-Dnodes=" + endpoints);
+        List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-Xmx256m",
+            "-Dnodes=" + endpoints,
+            "-Dhttp=127.0.0.1:0,127.0.0.1:0,127.0.0.1:0");
     return Launcher.java(options, JobsExample.class.getName(), arguments).directory(directory);
   }
 }

@@ -159,10 +159,11 @@ final class RemoteCallers implements RemoteService {
     return result;
   }
 
-  /// A user who sends another's ticket must not get that one's stored result.
-  private static CallerTable.Ticket checked(Ticket ticket, Sender sender) {
+  /// A user who sends another's ticket must not get that one's stored result. With plain fields
+  /// there are no users, and a retry must be recognized by nodes of release 0.4.0.
+  private CallerTable.Ticket checked(Ticket ticket, Sender sender) {
     long caller =
-        sender.user().isEmpty()
+        sender.user().isEmpty() || service.types().parts.tables == null
             ? ticket.caller()
             : sender
                 .scoped(ByteBuffer.allocate(Long.BYTES).putLong(ticket.caller()).array())

@@ -62,6 +62,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class EverySettingTest {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final String IGNORED = "raft.election.election_timeout_max";
+  private static final String SERVICE_API = "monitoring.service_api";
+  private static final String SERVICE_TOOLS = "monitoring.service_tools";
   private static final List<Logger> LOGGERS =
       Stream.of(EmbeddedNode.class, EngineConfig.class)
           .map(source -> Logger.getLogger(source.getName()))
@@ -132,10 +134,12 @@ final class EverySettingTest {
 
     if (kind.storesKeys()) {
       assertThat(rejected).isEmpty();
-      assertThat(warnedAbout).containsExactly(IGNORED);
+      assertThat(warnedAbout).containsExactly(SERVICE_API, SERVICE_TOOLS, IGNORED);
     } else {
       assertThat(rejected).isEqualTo(keys(EverySettingTest::isOnlyForKeys));
-      assertThat(warnedAbout).containsExactly("monitoring.slow_request_threshold", IGNORED);
+      assertThat(warnedAbout)
+          .containsExactly(
+              SERVICE_API, SERVICE_TOOLS, "monitoring.slow_request_threshold", IGNORED);
     }
   }
 
@@ -390,6 +394,8 @@ final class EverySettingTest {
             "false",
             n -> page(n, "/ui/members").contains("\"showsKeys\":false")),
         new Live("cluster.serve_clients", "true", this::putRemotely),
+        withoutService(SERVICE_TOOLS),
+        withoutService(SERVICE_API),
         eventually(
             "monitoring.slow_request_threshold",
             "1ns",
@@ -403,6 +409,11 @@ final class EverySettingTest {
         eventually(
             "backup.interval", "1s", n -> metrics(n).contains("interval_seconds{node=\"7\"} 1.0")),
         new Live("backup.retain", "1", _ -> awaitRotation()));
+  }
+
+  /// None of these nodes runs a service. The tests of `dengine service` see the effect.
+  private static Live withoutService(String key) {
+    return new Live(key, "true", _ -> fail("the node did not warn about " + key));
   }
 
   private void putRemotely(EmbeddedNode node) {

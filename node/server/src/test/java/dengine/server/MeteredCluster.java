@@ -2,10 +2,12 @@ package dengine.server;
 
 import static java.util.stream.Collectors.toSet;
 
+import dengine.api.service.Command;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.EngineMetrics;
 import dengine.embedded.ServiceReplica;
+import dengine.machine.Cell;
 import dengine.machine.Service;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
@@ -41,23 +43,38 @@ final class MeteredCluster implements AutoCloseable {
   private final PrometheusMeterRegistry replica =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
+  private final PrometheusMeterRegistry tables =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+
+  record Empty() {}
+
+  record Ping() implements Command<Void> {}
+
+  record Tables(Cell<Long> cell) {}
+
   private MeteredCluster(StandaloneEngine leader, StandaloneEngine peer, Path directory) {
     this.leader = leader;
     this.peer = peer;
     this.embedded = embedded(directory);
-    String scraped = leader.scrapeMetrics();
-    addTypes(scraped);
-    SAMPLE.matcher(scraped).results().map(MatchResult::group).forEach(this::sample);
-    record Empty() {}
+    addSamples(leader.scrapeMetrics());
     try (var own =
         ServiceReplica.start(
-            EngineConfig.of(directory.resolve("replica")), Service.of("empty", Empty::new))) {
+            EngineConfig.of(directory.resolve("replica")),
+            Service.of("empty", Empty::new).action(Ping.class, (_, _, _) -> {}))) {
       new EngineMetrics(own).bindTo(replica);
-      addTypes(replica.scrape());
+      addSamples(replica.scrape());
+    }
+    try (var own =
+        EmbeddedEngine.builder(EngineConfig.of(directory.resolve("tables")))
+            .service(Service.transactional("tables", Tables.class))
+            .start()) {
+      new EngineMetrics(own).bindTo(tables);
+      addSamples(tables.scrape());
     }
   }
 
-  private void addTypes(String scraped) {
+  private void addSamples(String scraped) {
+    SAMPLE.matcher(scraped).results().map(MatchResult::group).forEach(this::sample);
     TYPE.matcher(scraped).results().forEach(type -> types.put(type.group(1), type.group(2)));
   }
 
@@ -115,9 +132,15 @@ final class MeteredCluster implements AutoCloseable {
     return leader.metrics().getMeters();
   }
 
-  /// The meters of a replica without peers, which runs a service.
+  /// The meters of a replica without peers, which runs a service; and those that need tables.
   List<Meter> replicaMeters() {
-    return replica.getMeters();
+    return Stream.concat(replica.getMeters().stream(), onlyWithTables()).toList();
+  }
+
+  private Stream<Meter> onlyWithTables() {
+    return tables.getMeters().stream()
+        .filter(meter -> meter.getId().getName().startsWith("dengine.service."))
+        .filter(meter -> replica.find(meter.getId().getName()).meter() == null);
   }
 
   /// The names of the metrics that an embedded engine has by default.

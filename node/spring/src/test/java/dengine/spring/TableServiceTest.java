@@ -5,12 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.api.Client;
 import dengine.api.service.Command;
 import dengine.api.service.ServiceClient;
+import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedService;
 import dengine.embedded.ServiceReplica;
+import dengine.fixtures.TestPorts;
 import dengine.machine.Cell;
 import dengine.machine.Service;
 import dengine.machine.Table;
+import dengine.server.config.ServerConfig;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.integration.IntegrationAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -74,6 +80,38 @@ class TableServiceTest {
               assertThat(context.getBean(Callers.class).counter.submit(new Add(3))).isEqualTo(5);
               assertThat(visits.keys.put("k", "v")).isPositive();
             });
+  }
+
+  record Remote(ServiceClient<Added> counter, @Qualifier("names") ServiceClient<Void> names) {}
+
+  @Test
+  void propertiesCreateClientsForRemoteServices(@TempDir Path directory) {
+    String address = TestPorts.address();
+    ServerConfig config =
+        ServerConfig.builder()
+            .set("cluster.listen_address", address)
+            .set("cluster.db_root_dir", directory.toString())
+            .set("cluster.serve_clients", "true")
+            .build();
+    try (var engine = EmbeddedEngine.builder(config).service(COUNTER).start()) {
+      runner
+          .withPropertyValues(
+              "dengine.services.counter.endpoints=" + address,
+              "dengine.services.counter.events=" + Added.class.getName(),
+              "dengine.services.names.endpoints=" + address,
+              "dengine.services.other.endpoints=" + address)
+          .withBean(Remote.class)
+          .run(context -> context.getBean(Remote.class).counter.submit(new Add(2)));
+
+      assertThat(engine.service(COUNTER).submit(new Add(3))).isEqualTo(5);
+    }
+    runner
+        .withPropertyValues("dengine.services.counter.events=" + Added.class.getName())
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasStackTraceContaining("dengine.services.counter.endpoints"));
   }
 
   @Test

@@ -47,7 +47,9 @@ public final class JsonState<S> {
     try {
       Stream.of(shape.fieldsOf(state))
           .filter(Containers::canRefill)
-          .forEach(container -> initial.add(new WeakReference<>(container)));
+          .flatMap(container -> Stream.of(container, Containers.comparator(container)))
+          .filter(Objects::nonNull)
+          .forEach(part -> initial.add(new WeakReference<>(part)));
     } catch (JsonException failure) {
       throw new IllegalArgumentException(failure.getMessage(), failure);
     }
@@ -56,7 +58,18 @@ public final class JsonState<S> {
 
   private void prepare(Visit visit, boolean isCopy) {
     visit.isCopy = isCopy;
-    visit.isInitial = container -> initial.stream().anyMatch(known -> known.refersTo(container));
+    visit.isInitial = container -> isInitial(container) || hasInitialComparator(container);
+  }
+
+  private boolean isInitial(Object part) {
+    return initial.stream().anyMatch(known -> known.refersTo(part));
+  }
+
+  /// Only one that belongs to this state counts, because a constant can be tested directly.
+  private boolean hasInitialComparator(Object container) {
+    Object comparator = Containers.comparator(container);
+    return comparator != null
+        && initial.stream().filter(it -> it.refersTo(comparator)).count() == 1;
   }
 
   /// Writes the state. Does not close the stream.

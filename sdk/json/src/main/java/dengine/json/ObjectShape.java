@@ -66,7 +66,7 @@ final class ObjectShape implements Shape {
   /// The shape of a whole state, whose collections are restored into those of `initial`.
   ObjectShape asRoot(Object initial) throws JsonException {
     ObjectShape root = new ObjectShape(type, access, new ArrayList<>(members), indexes, isValue);
-    Refills.ofState(root.members, Shapes.storedFields(type), access.get(initial));
+    Refills.ofState(root.members, access.get(initial));
     root.hasRefills = true;
     return root;
   }
@@ -172,6 +172,8 @@ final class ObjectShape implements Shape {
     }
     Refills.fill(members, read, initialValues, null);
     if (!isRecord) {
+      access.set(
+          initial, Refills.replacedViews(members, Shapes.storedFields(type), read, initialValues));
       return initial;
     }
     for (int i = 0; i < values.length; i++) {

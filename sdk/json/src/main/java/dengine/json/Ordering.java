@@ -66,7 +66,8 @@ final class Ordering {
     Object previous = all.next();
     while (all.hasNext()) {
       Object next = all.next();
-      ascends &= order.compare(previous, next) < 0;
+      // A comparator that keeps duplicates calls each of two equal elements the greater one.
+      ascends &= order.compare(previous, next) < 0 || order.compare(next, previous) > 0;
       previous = next;
     }
     return ascends;

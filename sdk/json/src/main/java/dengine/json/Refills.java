@@ -16,14 +16,12 @@ final class Refills {
   private Refills() {}
 
   /// Changes the members of a whole state. All its collections are restored in place.
-  static void ofState(
-      List<ObjectShape.Member> members, List<Field> fields, @Nullable Object[] initial) {
+  static void ofState(List<ObjectShape.Member> members, @Nullable Object[] initial) {
     Visit visit = new Visit(Dialect.STATE);
     for (int i = 0; i < initial.length; i++) {
       RefilledShape.View view = viewIn(initial, i, visit);
-      boolean isView = view != null && Modifier.isFinal(fields.get(i).getModifiers());
-      if (isView || Containers.canRefill(initial[i])) {
-        refill(members, initial, i, isView ? view : null);
+      if (view != null || Containers.canRefill(initial[i])) {
+        refill(members, initial, i, view);
       }
     }
   }
@@ -132,6 +130,33 @@ final class Refills {
         }
       }
     }
+  }
+
+  /// In a snapshot of release 0.4.0, a field that is not final may have been given other contents
+  /// than its view. Returns copies of those, and marks all other fields as absent.
+  static @Nullable Object[] replacedViews(
+      List<ObjectShape.Member> members,
+      List<Field> fields,
+      @Nullable Object[] read,
+      @Nullable Object[] filled)
+      throws JsonException {
+    @Nullable Object[] copies = new Object[read.length];
+    for (int i = 0; i < read.length; i++) {
+      ObjectShape.Member member = members.get(i);
+      copies[i] = Members.Mark.ABSENT;
+      if (read[i] instanceof ContainerShape.Contents contents
+          && member.shape() instanceof RefilledShape shape
+          && shape.view() != null
+          && !Modifier.isFinal(fields.get(i).getModifiers())) {
+        Object copy = shape.copyOf(contents);
+        copies[i] = hash(member, copy) == hash(member, filled[i]) ? copies[i] : copy;
+      }
+    }
+    return copies;
+  }
+
+  private static long hash(ObjectShape.Member member, @Nullable Object value) throws JsonException {
+    return new Digest(Dialect.STATE, Long.MAX_VALUE).field(member, value);
   }
 
   /// A comparator may look up other fields, as for a queue of IDs that is sorted by what a map says

@@ -90,8 +90,8 @@ final class SkippedInitializers {
       return samples.get(0)[field];
     }
     throw new JsonException(
-            ("the snapshot lacks this field, and its initial value is unknown; give %s a constructor"
-                    + " without parameters, which may be private")
+            ("the snapshot lacks this field, and its initial value is unknown; give %s a"
+                    + " constructor without parameters, which may be private")
                 .formatted(type.getName()))
         .in(member.location());
   }
@@ -145,7 +145,7 @@ final class SkippedInitializers {
     ScalarShape scalar = Scalars.of(type);
     Object zero = scalar == null ? null : scalar.zero();
     if (stored == Members.Mark.ABSENT || stored == null) {
-      return type.isPrimitive() ? zero : null;
+      return type.isPrimitive() || (stored != null && kind == Arguments.STORED) ? zero : null;
     }
     if (scalar != null || type.isEnum() || type.isRecord() || DataClass.is(type)) {
       return isNeutral && zero != null ? zero : stored;

@@ -14,6 +14,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -174,6 +175,43 @@ final class ExactRestoreTest {
     assertThatThrownBy(() -> saved(json, changed)).hasMessageContainingAll("Loose.ranked", "order");
     assertThatThrownBy(() -> saved(json, replaced))
         .hasMessageContainingAll("Loose.sorted", "comparator");
+  }
+
+  static final class Board {
+    final Map<String, Integer> score = new HashMap<>();
+    final List<String> names = new ArrayList<>();
+    List<String> shown = Collections.unmodifiableList(names);
+    TreeSet<Integer> ties = new TreeSet<>((one, other) -> one < other ? -1 : 1);
+    TreeSet<String> rank =
+        new TreeSet<>(
+            Comparator.comparing((String name) -> -score.getOrDefault(name, 0))
+                .thenComparing(Comparator.naturalOrder()));
+  }
+
+  @Test
+  void fieldsThatAreNotFinalKeepTheirViewsAndComparators() throws IOException {
+    Board board =
+        restored(
+            Board::new,
+            state -> {
+              state.score.putAll(Map.of("ann", 1, "bob", 2));
+              state.rank = new TreeSet<>(state.rank.comparator());
+              state.rank.addAll(state.score.keySet());
+              state.ties = new TreeSet<>(state.ties.comparator());
+              state.ties.addAll(List.of(1, 1));
+            });
+    board.names.add("ann");
+
+    assertThat(board.shown).containsExactly("ann");
+    assertThat(List.copyOf(board.rank)).containsExactly("bob", "ann");
+    assertThat(board.ties).hasSize(2);
+  }
+
+  @Test
+  void aStoredFieldThatNoLongerHeldItsViewKeepsItsContents() throws IOException {
+    Board board = read(Board::new, "{\"names\":[\"ann\"],\"shown\":[\"bob\"]}");
+
+    assertThat(board.shown).containsExactly("bob");
   }
 
   @Test

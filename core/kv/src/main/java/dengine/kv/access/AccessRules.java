@@ -49,7 +49,7 @@ public final class AccessRules {
   public static final int MAX_NAME_CHARS = 230;
 
   /// How the names of permissions for services begin.
-  public static final String SERVICES = "service:";
+  public static final String SERVICES = "dengine:service/";
 
   private static final Bytes SERVICE_BYTES = Bytes.of(SERVICES);
 

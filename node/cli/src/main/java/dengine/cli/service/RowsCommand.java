@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
     name = "rows",
     description = {
       "Show the rows of a table in the order of their keys.",
-      "Exit code 1: there is no row with the --key."
+      "Exit code 1: there is no row with the KEY."
     })
 final class RowsCommand extends ToolCommand {
   private static final int PAGE_ROWS = 1000;
@@ -38,8 +38,9 @@ final class RowsCommand extends ToolCommand {
   @Parameters(index = "1", paramLabel = "TABLE", description = "The name of a table or a cell.")
   String table = "";
 
-  @Option(
-      names = "--key",
+  @Parameters(
+      index = "2",
+      arity = "0..1",
       paramLabel = "KEY",
       description = "Show only this row. A record is JSON.")
   @Nullable String key;
@@ -56,7 +57,7 @@ final class RowsCommand extends ToolCommand {
       throw CommandException.usage(
           limit < 1
               ? "--limit " + limit + ": permitted: 1 or more"
-              : "use --key or --from, not both");
+              : "use a KEY or --from, not both");
     }
     ReadRowsRequest.Builder request =
         ReadRowsRequest.newBuilder().setService(service).setTable(table);

@@ -146,7 +146,7 @@ final class TimersCommand extends ToolCommand {
       } catch (PermissionDeniedException denied) {
         throw denied;
       } catch (InvalidRequestException gone) {
-        if (!all) {
+        if (!all || !String.valueOf(gone.getMessage()).contains("no failed timer")) {
           throw new CommandException(ExitCode.REJECTED, text(id) + ": " + gone.getMessage());
         }
         context.report(text(id) + ": " + gone.getMessage()); // it has succeeded meanwhile

@@ -164,7 +164,7 @@ public final class ServiceMachine<S, E>
   }
 
   private static String cannotDecode(IOException failure) {
-    return ("a pending timer cannot be decoded (%s); run a release of the application that knows it,"
+    return ("a pending timer cannot be decoded (%s); run a release that knows it,"
             + " and whose constructors accept it")
         .formatted(failure.getMessage());
   }
@@ -445,6 +445,11 @@ public final class ServiceMachine<S, E>
     long taken = outcomes;
     outcomes = 0;
     return taken;
+  }
+
+  @Override
+  public boolean hasOwnDigest() {
+    return types.parts.digest != null;
   }
 
   @Override

@@ -246,18 +246,20 @@ final class OutcomeRecorder {
           failure);
     }
     isChecking = false;
-    boolean sameState = state.orElse(stored.digest()) == stored.digest();
-    // A result may differ without harm, for example with the order of a HashMap.
-    boolean isProven =
-        sameState
-            && state.isPresent()
-            && stored.digestIndex() == stored.index()
-            && application.comparesState;
-    if (!isProven && storedBefore != null && sum - before != stored.sum() - storedBefore) {
+    if (storedBefore != null && sum - before != stored.sum() - storedBefore) {
       return "other results, exceptions, timers or events";
     }
-    // A later release may have had more fields, and the cluster has never moved to its version.
-    return sameState || stored.version() > application.version() ? null : "another state";
+    if (state.orElse(stored.digest()) == stored.digest()) {
+      return null;
+    }
+    // An application's own digest may change with its version, which must not prevent a rollback.
+    if (stored.version() > application.version() && application.hasOwnDigest()) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=replay-not-checked detail=\"the recorded digest is from a later version\"");
+      return null;
+    }
+    return "another state";
   }
 
   private static boolean isAccepted(OutcomeRecord stored) {

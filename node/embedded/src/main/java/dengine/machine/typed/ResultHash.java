@@ -1,14 +1,17 @@
 package dengine.machine.typed;
 
+import java.lang.reflect.Array;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.time.temporal.TemporalAccessor;
+import java.time.temporal.TemporalAmount;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,14 +26,19 @@ public final class ResultHash {
       new ClassValue<>() {
         @Override
         protected List<Method> computeValue(Class<?> type) {
-          return Stream.of(type.getRecordComponents())
-              .map(RecordComponent::getAccessor)
-              .filter(Method::trySetAccessible)
-              .toList();
+          Stream<Method> accessors =
+              type.isRecord()
+                  ? Stream.of(type.getRecordComponents()).map(RecordComponent::getAccessor)
+                  : Stream.of(type.getDeclaredMethods()).filter(ResultHash::isOfDataClass);
+          return accessors.filter(Method::trySetAccessible).toList();
         }
       };
 
   private ResultHash() {}
+
+  private static boolean isOfDataClass(Method method) {
+    return method.getName().matches("component\\d+") && method.getParameterCount() == 0;
+  }
 
   /// 0 for null, and for other empty values.
   public static long of(@Nullable Object result) {
@@ -57,9 +65,18 @@ public final class ResultHash {
       case Map<?, ?> map -> of(map.entrySet(), depth);
       case Map.Entry<?, ?> entry -> mix(of(entry.getKey(), depth)) + of(entry.getValue(), depth);
       case Collection<?> all -> ofElements(all, depth - 1);
-      case Record record -> ofComponents(record, depth - 1);
+      case Character letter -> letter;
+      case TemporalAmount amount -> amount.toString().hashCode();
+      case Object array when array.getClass().isArray() -> ofElements(elementsOf(array), depth - 1);
+      case Object other
+          when other instanceof Record || !ACCESSORS.get(other.getClass()).isEmpty() ->
+          ofComponents(other, depth - 1);
       default -> 0;
     };
+  }
+
+  private static List<?> elementsOf(Object array) {
+    return IntStream.range(0, Array.getLength(array)).mapToObj(i -> Array.get(array, i)).toList();
   }
 
   private static long ofElements(Collection<?> all, int depth) throws ReflectiveOperationException {
@@ -70,7 +87,7 @@ public final class ResultHash {
     return sum;
   }
 
-  private static long ofComponents(Record record, int depth) throws ReflectiveOperationException {
+  private static long ofComponents(Object record, int depth) throws ReflectiveOperationException {
     long sum = record.getClass().getSimpleName().hashCode();
     for (Method accessor : ACCESSORS.get(record.getClass())) {
       long hash = of(accessor.invoke(record), depth);

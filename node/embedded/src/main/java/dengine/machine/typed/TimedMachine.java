@@ -29,6 +29,9 @@ public interface TimedMachine {
   /// Whether the latest digest covers the application's state.
   boolean comparesState();
 
+  /// Whether the application supplies the digest.
+  boolean hasOwnDigest();
+
   /// One of the application's classes.
   Class<?> code();
 

@@ -17,6 +17,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,6 +29,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Runs a [SimpleStateMachine]: decodes its commands, keeps readers away while it changes, and
@@ -44,6 +46,8 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   }
 
   /// The shared instances that a node uses or has changed.
+  private static final String SINGLE_INSTANCE =
+      "the factory returns a single instance; let it create new ones";
   private static final Queue<WeakReference<Object>> USED = new ConcurrentLinkedQueue<>();
 
   private final Supplier<M> factory;
@@ -333,23 +337,42 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
       trial.load(snapshot.reader());
       loaded = Callbacks.digest(trial::digest, log);
     } catch (Exception failure) {
-      if (shared && !(failure instanceof IOException)) {
-        trials.warn("the factory returns a single instance; let it create new ones");
+      if (shared && !isUnreadable(failure)) {
+        trials.warn(SINGLE_INSTANCE);
         return false;
       }
       throw new IllegalStateException(problem.formatted(failure), failure);
     } finally {
       lock.writeLock().unlock();
     }
+    if (shared && saved.isPresent() && loaded.isEmpty()) {
+      trials.warn(SINGLE_INSTANCE);
+      return false;
+    }
     if (saved.isPresent() && !loaded.equals(saved)) {
-      throw new IllegalStateException(problem.formatted("the digest differs"));
+      throw new IllegalStateException(
+          problem.formatted("the digest differs")
+              + (shared
+                  ? " If the class needs its configuration, make its default constructor private."
+                  : ""));
     }
     return true;
   }
 
-  /// Unlike a bean, this instance may lack its dependencies.
+  /// Whether the snapshot is to blame, and not a dependency that the instance lacks.
+  private static boolean isUnreadable(Exception failure) {
+    return failure instanceof IOException && !(failure.getCause() instanceof RuntimeException);
+  }
+
+  /// Unlike a bean, this instance may lack its dependencies. A singleton, such as a Kotlin
+  /// `object`, keeps its state in static fields, which a trial would overwrite.
   private SimpleStateMachine<?, ?> anotherInstance() throws ReflectiveOperationException {
     Constructor<?> constructor = prototype.getClass().getDeclaredConstructor();
+    if (Modifier.isPrivate(constructor.getModifiers())
+        || Stream.of(prototype.getClass().getDeclaredFields())
+            .allMatch(field -> Modifier.isStatic(field.getModifiers()))) {
+      throw new InstantiationException("a singleton");
+    }
     boolean unused = constructor.trySetAccessible();
     return (SimpleStateMachine<?, ?>) constructor.newInstance();
   }

@@ -108,6 +108,10 @@ final class TypedApplication implements ApplicationCode {
     return adapter.checkpoint(index);
   }
 
+  boolean hasOwnDigest() {
+    return !(prototype instanceof TimedMachine timed) || timed.hasOwnDigest();
+  }
+
   @Override
   public boolean comparesState() {
     return comparesState;

@@ -19,6 +19,9 @@ final class EventStream implements HttpReply.Rest {
   /// An idle stream gets a comment this often, which also finds out whether its reader has left.
   private static final int KEEPALIVE_MILLIS = 2000;
 
+  private static final String TYPE = "text/event-stream; charset=utf-8";
+  private static final String RETRY = "retry: 1000";
+
   private final ServiceGateway gateway;
   private final RequestPipeline pipeline;
   private final String service;
@@ -47,13 +50,21 @@ final class EventStream implements HttpReply.Rest {
     if (position > end.end()) {
       throw new CompactedException(
           end.end(),
-          ("the feed ends with event %d, so the position %d is from another cluster or a wrong state;"
-                  + " subscribe from now on, and then query the current state")
+          ("the feed ends with event %d, so the position %d is from another cluster or a wrong"
+                  + " state; subscribe from now on, and then query the current state")
               .formatted(end.end(), position));
     }
-    String first = "retry: 1000\nid: " + position + "\n\n" + (position < end.end() ? page() : "");
-    return new HttpReply(
-        200, "text/event-stream; charset=utf-8", first, Map.of("x-accel-buffering", "no"), this);
+    String first = RETRY + "\nid: " + position + "\n\n" + (position < end.end() ? page() : "");
+    return new HttpReply(200, TYPE, first, Map.of("x-accel-buffering", "no"), this);
+  }
+
+  /// A browser gives up after any status but 200. So while a problem is temporary, as during an
+  /// election, its attempt to resume gets an empty stream, and it tries again.
+  static HttpReply keepTrying(HttpQuery query, HttpReply reply) {
+    boolean isTemporary = reply.status() == 429 || reply.status() == 503 || reply.status() == 504;
+    return isTemporary && query.headers().containsKey("last-event-id")
+        ? new HttpReply(200, TYPE, RETRY + "\nevent: error\ndata: " + reply.body() + "\n\n")
+        : reply;
   }
 
   private RemoteService.Events fetch(FetchEvents.Builder request) {

@@ -17,7 +17,6 @@ import dengine.json.TypeGraph;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerAware;
-import dengine.machine.service.Sender;
 import dengine.machine.service.ServiceTypes;
 import dengine.operations.http.HttpEndpoints;
 import dengine.operations.http.HttpPost;
@@ -80,7 +79,10 @@ public final class ServiceApi {
     registerRequests(base + "commands/", false);
     registerRequests(base + "queries/", true);
     if (types.hasEvents()) {
-      port.http.serve(base + "events", query -> admit(query, pipeline -> events(pipeline, query)));
+      port.http.serve(
+          base + "events",
+          query ->
+              EventStream.keepTrying(query, admit(query, pipeline -> events(pipeline, query))));
     }
     HttpReply document = new HttpReply(200, JSON, new OpenApi(types).document().toString());
     port.http.serve(base + "openapi.json", query -> admit(query, unused -> document));
@@ -127,17 +129,14 @@ public final class ServiceApi {
     }
     AccessRules rules = port.callers.rules();
     // Without credentials, a page could also pass for this origin by pointing its own name here.
-    boolean mayBeDisguised =
-        !rules.isEnabled() && query.headers().containsKey("origin") && !query.isLocal();
+    boolean mayBeDisguised = !rules.isEnabled() && query.isFromBrowser() && !query.isLocal();
     if (query.isFromOtherOrigin() || mayBeDisguised) {
       AuditLog.rejected("", origin, "http-service");
       throw new PermissionDeniedException("a web page of another origin cannot use a service");
     }
-    if (!rules.isEnabled() && port.certificatesDecide) {
+    if (port.certificatesDecide) {
       throw new PermissionDeniedException(
-          "this cluster requires client certificates, which its HTTP port cannot check; use"
-              + " gRPC, or"
-              + " enable authentication");
+          "this cluster requires client certificates, which its HTTP port cannot check; use gRPC");
     }
     Caller caller;
     try {
@@ -169,10 +168,13 @@ public final class ServiceApi {
       var query = QueryRequest.newBuilder().setService(types.name()).setQuery(json);
       return reply(await(port.gateway.query(pipeline, query.build())));
     }
-    var command = SubmitRequest.newBuilder().setService(types.name()).setCommand(json);
-    Optional.ofNullable(post.query().headers().get("idempotency-key"))
-        .map(key -> Sender.withKey(key.replaceFirst("^\"(.*)\"$", "$1")).key())
-        .ifPresent(command::setIdempotencyKey);
+    var command = SubmitRequest.newBuilder().setService(types.name());
+    String key = post.query().headers().get("idempotency-key");
+    if (key == null) {
+      command.setCommand(json);
+    } else {
+      command.getOnceBuilder().setCommand(json).setKey(key.replaceFirst("^\"(.*)\"$", "$1"));
+    }
     return reply(await(port.gateway.submit(pipeline, command.build())));
   }
 

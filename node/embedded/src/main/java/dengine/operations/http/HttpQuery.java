@@ -28,6 +28,12 @@ public record HttpQuery(
     return parameters.getOrDefault(name, "");
   }
 
+  /// Whether a browser has sent the request. It names no origin when a page reads from its own.
+  public boolean isFromBrowser() {
+    String agent = headers.getOrDefault("user-agent", "");
+    return headers.containsKey("origin") || agent.contains("Gecko");
+  }
+
   /// Whether a browser has sent the request for a page of another origin.
   public boolean isFromOtherOrigin() {
     String site = headers.get("sec-fetch-site");

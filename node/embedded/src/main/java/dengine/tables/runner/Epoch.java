@@ -83,7 +83,7 @@ final class Epoch<S, E> {
     this.callers = new CallerRows(rows, header, capacities.callers());
     this.feed = new FeedRows(rows, header);
     this.timers = new TimerRows(rows, header);
-    this.keys = new KeyRows(rows);
+    this.keys = new KeyRows(rows, header);
     Schema stored = Schema.decode(rows.layer.get(Keys.of(Keys.SCHEMA)));
     Compatibility compatibility = service.compatibility(stored);
     this.keepsUnknown = compatibility.lacksAnything();
@@ -237,7 +237,7 @@ final class Epoch<S, E> {
       } else if (problem instanceof CommandRejectedException declined) {
         // A bug is not kept, so that a retry can succeed once it is fixed.
         List<RowBatch.Write> kept = keyWrites(call, ServiceTypes.rejected(declined), now);
-        rejection = claimSpace(call, KeyRows.growth(kept));
+        rejection = claimSpace(call, 0, KeyRows.growth(kept));
         if (rejection == null) {
           kept.forEach(rows::add);
         }
@@ -283,7 +283,7 @@ final class Epoch<S, E> {
     kept.forEach(writes::put);
     requireFits(writes, events, call.result);
     Reply.Rejected full =
-        claimSpace(call, call.rows.growth() + timerChanges.growth() + KeyRows.growth(kept));
+        claimSpace(call, call.rows.growth() + timerChanges.growth(), KeyRows.growth(kept));
     if (full == null) {
       writes.writes().forEach(rows::add);
       timerChanges.commit();
@@ -296,6 +296,22 @@ final class Epoch<S, E> {
     return call.command == null
         ? List.of()
         : keys.writesFor(call.command, outcome, clock.atMost(now));
+  }
+
+  /// Idempotency keys have a share of the quota. Within it, they never block a command that frees
+  /// space.
+  private Reply.@Nullable Rejected claimSpace(HandlerCall<S, E> call, long growth, long ofKey) {
+    if (ofKey > 0 && header.keyBytes + ofKey > limitBytes / KeyRows.QUOTA_SHARE) {
+      monitor.outOfQuota(true);
+      return new Reply.Rejected(
+          Reply.Reason.QUOTA,
+          ("the idempotency keys of the last 24 hours take %d bytes, which is their share of the"
+                  + " quota; omit the key, or raise limits.max_data_size on all nodes")
+              .formatted(header.keyBytes));
+    }
+    Reply.Rejected full = claimSpace(call, growth > 0 ? growth + ofKey : growth);
+    header.keyBytes += full == null ? ofKey : 0;
+    return full;
   }
 
   /// Returns the rejection if the quota does not permit the growth.

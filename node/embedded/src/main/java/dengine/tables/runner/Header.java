@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// every node reads them. Not thread-safe.
 ///
 /// Format: `1 timeOfDay:8 evictedUpTo:8 callers:4 firstEvent:8 lastEvent:8 feedBytes:8
-/// feedIsFull:1 timers:8 timerBytes:8 failedTimers:8 consumers:4 (name position:8)...`
+/// feedIsFull:1 timers:8 timerBytes:8 failedTimers:8 keyBytes:8 consumers:4 (name position:8)...`
 public final class Header {
 
   private static final byte FORMAT = 1;
@@ -29,6 +29,7 @@ public final class Header {
   long timers;
   long timerBytes;
   long failedTimers;
+  long keyBytes;
   final TreeMap<String, Long> consumers = new TreeMap<>();
 
   private Header() {}
@@ -64,6 +65,7 @@ public final class Header {
     timers = in.readLong();
     timerBytes = in.readLong();
     failedTimers = in.readLong();
+    keyBytes = in.readLong();
     for (int count = in.readInt(); count > 0; count--) {
       consumers.put(in.readUTF(), in.readLong());
     }
@@ -83,6 +85,7 @@ public final class Header {
           out.writeLong(timers);
           out.writeLong(timerBytes);
           out.writeLong(failedTimers);
+          out.writeLong(keyBytes);
           out.writeInt(consumers.size());
           for (Map.Entry<String, Long> consumer : consumers.entrySet()) {
             out.writeUTF(consumer.getKey());

@@ -17,6 +17,9 @@ final class KeyRows {
   /// In cluster time, which does not pass while the cluster is down.
   static final Duration RETENTION = Duration.ofHours(24);
 
+  /// The keys of one service may take one part in so many of the quota.
+  static final int QUOTA_SHARE = 4;
+
   /// Bounds the work of one round.
   private static final int MAX_DROPPED = 1000;
 
@@ -27,11 +30,13 @@ final class KeyRows {
   record Stored(long fingerprint, Outcome outcome) {}
 
   private final PendingRows rows;
+  private final Header header;
 
   /// No key expires before this cluster time.
   private long earliest;
 
-  KeyRows(PendingRows rows) {
+  KeyRows(PendingRows rows, Header header) {
+    this.header = header;
     this.rows = rows;
   }
 
@@ -74,8 +79,12 @@ final class KeyRows {
       Write first = rows.layer.first(FIRST, Keys.endOf(FIRST));
       earliest = first == null ? Long.MAX_VALUE : ByteBuffer.wrap(first.key).getLong(1);
       if (first != null && earliest <= clusterTime) {
+        byte[] key = row(Arrays.copyOfRange(first.key, 1 + Long.BYTES, first.key.length));
+        header.keyBytes +=
+            CallRows.growth(key, rows.layer.get(key), null)
+                + CallRows.growth(first.key, NOTHING, null);
         rows.delete(first.key);
-        rows.delete(row(Arrays.copyOfRange(first.key, 1 + Long.BYTES, first.key.length)));
+        rows.delete(key);
         rows.open.isNeeded = true;
       }
     }

@@ -20,11 +20,19 @@ final class UploadLimitTest {
     EmbeddedChannel first = begin("Content-Length: 100000");
 
     assertThat(finish(begin("Content-Length: 100000"))).startsWith("HTTP/1.1 413");
-    assertThat(finish(begin("Transfer-Encoding: chunked"))).startsWith("HTTP/1.1 413");
+    assertThat(finish(sendChunks(1))).isEmpty();
+    assertThat(finish(sendChunks(20))).startsWith("HTTP/1.1 413");
     assertThat(finish(begin("Content-Length: 50000"))).isEmpty();
     assertThat(finish(begin("Content-Length: 100"))).isEmpty();
     assertThat(finish(first)).isEmpty();
     assertThat(finish(begin("Content-Length: 100000"))).isEmpty();
+  }
+
+  private EmbeddedChannel sendChunks(int count) {
+    EmbeddedChannel channel = begin("Transfer-Encoding: chunked");
+    String chunk = "1000\r\n" + "x".repeat(0x1000) + "\r\n";
+    channel.writeInbound(Unpooled.copiedBuffer(chunk.repeat(count), StandardCharsets.UTF_8));
+    return channel;
   }
 
   private EmbeddedChannel begin(String header) {

@@ -1,6 +1,8 @@
 package dengine.grpc.service;
 
 import dengine.api.DEngineException;
+import dengine.api.InvalidRequestException;
+import dengine.api.PermissionDeniedException;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.ServiceFailedException;
 import dengine.grpc.call.ServiceOptions;
@@ -9,6 +11,7 @@ import dengine.grpc.request.RequestPipeline;
 import dengine.grpc.service.RemoteService.Events;
 import dengine.grpc.service.RemoteService.Response;
 import dengine.grpc.service.ServicePermissions.Part;
+import dengine.kv.access.Caller;
 import dengine.proto.v1.EventPage;
 import dengine.proto.v1.FetchEvents;
 import dengine.proto.v1.QueryRequest;
@@ -31,28 +34,28 @@ record ServiceCalls(
     ServiceRouter router, ServiceOptions options, long clusterId, LongSupplier clusterIdentity) {
 
   /// The name of a request's record. The rest may be confidential, so it is never logged. A name
-  /// with escapes counts as empty, so that no permission for another name covers it.
+  /// with escapes counts as empty, which only an administrator may use.
   private static final Pattern NAME = Pattern.compile("\\s*+\\{\\s*+\"([^\"\\\\]{1,100})\"");
 
   CompletableFuture<Response> submit(RequestPipeline pipeline, SubmitRequest request) {
-    byte[] command = request.getCommandBytes().toByteArray();
-    var tracked = pipeline.trackByName(Metering.WRITE, "submit", () -> name(request.getCommand()));
+    SubmitRequest.Once once = request.getOnce();
+    byte[] command =
+        (request.hasOnce() ? once.getCommandBytes() : request.getCommandBytes()).toByteArray();
+    Supplier<String> name =
+        () -> name(request.hasOnce() ? once.getCommand() : request.getCommand());
+    var tracked = pipeline.trackByName(Metering.WRITE, "submit", name);
     var ticket = request.hasTicket() ? read(request.getTicket()) : null;
+    Caller caller = pipeline.caller();
     return report(
         call(
-            () ->
-                router
-                    .forRequest(
-                        pipeline.caller(),
-                        request.getService(),
-                        Part.COMMAND,
-                        () -> name(request.getCommand()))
-                    .submit(
-                        command,
-                        ticket,
-                        pipeline.caller().user(),
-                        request.getIdempotencyKey(),
-                        pipeline.deadline())),
+            () -> {
+              if (request.hasOnce() && once.getKey().isEmpty()) {
+                throw new InvalidRequestException("the idempotency key is empty");
+              }
+              return router
+                  .forRequest(caller, request.getService(), Part.COMMAND, name)
+                  .submit(command, ticket, caller.user(), once.getKey(), pipeline.deadline());
+            }),
         tracked);
   }
 
@@ -120,9 +123,11 @@ record ServiceCalls(
                     .forEvents(pipeline.caller(), request.getService())
                     .events(after, request.getSource(), wait, pipeline.deadline()));
     var unused =
-        result.thenAccept(
-            page -> {
-              if (!page.values().isEmpty()) {
+        result.whenComplete(
+            (page, failure) -> {
+              if (failure instanceof PermissionDeniedException) {
+                pipeline.track(Metering.NONE, "events", request::getService).report(failure);
+              } else if (page != null && !page.values().isEmpty()) {
                 pipeline
                     .track(Metering.NONE, "events", () -> (page.after() + 1) + " to " + page.end())
                     .report(null);

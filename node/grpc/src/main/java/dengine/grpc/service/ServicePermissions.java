@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param users null if the node has none
 record ServicePermissions(@Nullable CallerAware users) {
 
-  /// A kind of part. A permission for it is named `service:NAME/` and its path.
+  /// A kind of part. A permission for it is named `dengine:service/NAME/` and its path.
   enum Part {
     COMMAND("commands/", "submit"),
     QUERY("queries/", "run"),
@@ -40,9 +40,13 @@ record ServicePermissions(@Nullable CallerAware users) {
   /// @param name of the command, query or table; otherwise empty
   boolean permits(Caller caller, String service, Part part, Supplier<String> name) {
     AccessRules rules = rules();
-    return rules.isAdministrator(caller)
-        || rules.mayUseService(
-            caller, Bytes.of(permission(service, part, name.get())), part == Part.COMMAND);
+    if (rules.isAdministrator(caller)) {
+      return true;
+    }
+    String permission = permission(service, part, name.get());
+    // A request whose name was not recognized could be any.
+    return !permission.endsWith("/")
+        && rules.mayUseService(caller, Bytes.of(permission), part == Part.COMMAND);
   }
 
   void require(Caller caller, String service, Part part, Supplier<String> name) {

@@ -20,15 +20,15 @@ public record ServiceCommands(String service) {
   ///
   /// @param key the idempotency key; empty for none
   public ClientCommand<ServiceResponse> submit(String json, String key) {
+    SubmitRequest.Builder request = SubmitRequest.newBuilder().setService(service);
+    if (key.isEmpty()) {
+      request.setCommand(json);
+    } else {
+      request.getOnceBuilder().setKey(key).setCommand(json);
+    }
     return new ClientCommand<>(
         ClientCommand.Kind.WRITE,
-        Command.newBuilder()
-            .setSubmit(
-                SubmitRequest.newBuilder()
-                    .setCommand(json)
-                    .setIdempotencyKey(key)
-                    .setService(service))
-            .build(),
+        Command.newBuilder().setSubmit(request).build(),
         ServiceCommands::response);
   }
 

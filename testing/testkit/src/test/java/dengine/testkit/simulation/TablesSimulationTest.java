@@ -55,6 +55,9 @@ final class TablesSimulationTest {
             "timer fired",
             "snapshot received",
             "batch lost",
+            "idempotency key repeated",
+            "timer retried",
+            "timer cancelled",
             "both releases led",
             "remote command succeeded",
             "event consumed again");

@@ -55,7 +55,7 @@ final class Journal {
           state.totals.update(new Totals(0), old -> new Totals(old.steps + 1));
           return add(state.steps, id, random.nextLong(), time.getAsLong(), 1);
         };
-    return service(First.class, adder)
+    return service(First.class, adder, random)
         .query(
             All.class,
             (state, query) ->
@@ -70,7 +70,7 @@ final class Journal {
           state.totals.update(none, old -> new NewTotals(old.steps + 1, old.byRelease2 + 1));
           return add(state.steps, id, random.nextInt(1000), time.getAsLong(), 2);
         };
-    return service(Second.class, adder)
+    return service(Second.class, adder, random)
         .query(
             All.class,
             (state, query) -> {
@@ -79,7 +79,8 @@ final class Journal {
             });
   }
 
-  private static <S> Service<S, Step> service(Class<S> state, Adder<S> adder) {
+  private static <S> Service<S, Step> service(
+      Class<S> state, Adder<S> adder, RandomGenerator random) {
     return Service.transactional("journal", state, Step.class)
         .command(
             Append.class,
@@ -95,7 +96,14 @@ final class Journal {
               }
               return step;
             })
-        .timer(Due.class, (journal, due, context) -> context.publish(adder.add(journal, -due.id)));
+        .timer(
+            Due.class,
+            (journal, due, context) -> {
+              context.publish(adder.add(journal, -due.id));
+              if (random.nextInt(5) == 0) {
+                throw new IllegalStateException("after its writes");
+              }
+            });
   }
 
   private static Step add(Table<Long, Step> steps, long id, long salt, long now, int release) {

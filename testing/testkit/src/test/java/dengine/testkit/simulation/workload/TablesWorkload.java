@@ -2,12 +2,14 @@ package dengine.testkit.simulation.workload;
 
 import static dengine.testkit.simulation.scenario.RunParameters.MILLI;
 
+import dengine.api.InvalidRequestException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.service.Event;
 import dengine.api.service.ServiceClient;
 import dengine.client.ReplicaClient;
 import dengine.machine.Service;
 import dengine.machine.service.ServiceMachine.Capacities;
+import dengine.proto.v1.InterveneRequest;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
@@ -47,7 +49,11 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
   private final Map<Long, Append> submitted = new HashMap<>();
   private final Map<Long, Step> acknowledged = new TreeMap<>();
   private final Set<Long> rejected = new HashSet<>();
-  private String consumerError = "";
+
+  /// The timers that may have been cancelled, and whether that is certain.
+  private final Map<Long, Boolean> cancelled = new HashMap<>();
+
+  private String error = "";
   private long unknown;
   private boolean over;
 
@@ -85,7 +91,7 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
       consumed.add(event.value());
     } else if (event.number() > consumed.size()
         || !consumed.get((int) event.number() - 1).equals(event.value())) {
-      consumerError = "after " + consumed.size() + " events, the consumer got " + event;
+      error = "after " + consumed.size() + " events, the consumer got " + event;
     }
   }
 
@@ -110,14 +116,76 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
           if (!over) {
             long delay = random.nextInt(4) == 0 ? random.nextInt(MAX_DELAY_MILLIS) : -1;
             Append append = append(delay, random.nextInt(10) == 0);
-            if (random.nextBoolean()) {
-              on(cluster.anyone(random), client -> submit(client, append));
+            if (random.nextInt(4) == 0) {
+              anyClient(client -> submitOnce(client, append));
+              scheduler.in(
+                  random.nextLong(2000 * MILLI),
+                  () -> anyClient(client -> submitOnce(client, append)));
             } else {
-              submit(remote.get(random.nextInt(REMOTE_CALLERS)), append);
+              anyClient(client -> submit(client, append));
+            }
+            if (delay >= 0) {
+              scheduler.in((delay + 300) * MILLI, () -> intervene(append.id()));
             }
             submitLater();
           }
         });
+  }
+
+  private void anyClient(Consumer<ServiceClient<Step>> action) {
+    if (over) {
+      return;
+    }
+    if (random.nextBoolean()) {
+      on(cluster.anyone(random), action);
+    } else {
+      action.accept(remote.get(random.nextInt(REMOTE_CALLERS)));
+    }
+  }
+
+  /// The rejection of one attempt says nothing about the other.
+  private void submitOnce(ServiceClient<Step> client, Append append) {
+    var unused =
+        client
+            .submitOnceAsync("key-" + append.id(), append)
+            .thenAccept(
+                step -> {
+                  Step earlier = acknowledged.put(append.id(), step);
+                  cluster.coverage().hitIf(earlier != null, "idempotency key repeated");
+                  if (earlier != null && !earlier.equals(step)) {
+                    error = "applied twice: " + earlier + " and " + step;
+                  }
+                });
+  }
+
+  /// An operator retries or cancels a timer, which is rejected unless that has failed.
+  private void intervene(long id) {
+    boolean cancels = random.nextBoolean();
+    InterveneRequest.Builder request = InterveneRequest.newBuilder();
+    var unusedBuilder =
+        cancels ? request.setCancelTimer("timer-" + id) : request.setRetryTimer("timer-" + id);
+    TableNodes.on(
+        cluster.anyone(random),
+        running -> {
+          if (cancels) {
+            cancelled.put(id, false);
+          }
+          var tools = running.engine().remoteServices().getFirst().inspector();
+          var unused =
+              tools
+                  .intervene(request.build(), Duration.ofSeconds(3))
+                  .whenComplete((done, failure) -> intervened(id, failure));
+        });
+  }
+
+  private void intervened(long id, Throwable failure) {
+    if (failure == null) {
+      cluster
+          .coverage()
+          .hit(cancelled.replace(id, true) == null ? "timer retried" : "timer cancelled");
+    } else if (failure instanceof InvalidRequestException) {
+      cancelled.remove(id);
+    }
   }
 
   private Append append(long delayMillis, boolean fails) {
@@ -209,7 +277,7 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
     while (consumed.size() < rows.size() && scheduler.now() < end) {
       scheduler.runUntil(scheduler.now() + 100 * MILLI);
     }
-    check(consumerError.isEmpty(), consumerError);
+    check(error.isEmpty(), error);
     check(
         consumed.size() >= rows.size() && consumed.subList(0, rows.size()).equals(rows),
         "the consumer's events differ from the rows");
@@ -250,7 +318,7 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
     Set<Long> ids = rows.stream().map(Step::id).collect(Collectors.toSet());
     return rows.stream()
         .filter(step -> step.id() > 0 && submitted.get(step.id()).delayMillis() >= 0)
-        .filter(step -> !ids.contains(-step.id()))
+        .filter(step -> !ids.contains(-step.id()) && !cancelled.containsKey(step.id()))
         .findFirst()
         .orElse(null);
   }
@@ -268,6 +336,7 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
       Append append = submitted.get(Math.abs(step.id()));
       check(!append.fails() && !rejected.contains(append.id()), "applied but rejected: " + step);
       if (step.id() < 0) {
+        check(!cancelled.getOrDefault(append.id(), false), "fired but cancelled: " + step);
         Step cause = byId.get(append.id());
         // A clock may run 5% fast.
         check(

@@ -1,0 +1,170 @@
+package dengine.cli.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.api.OutcomeUnknownException;
+import dengine.api.service.Command;
+import dengine.api.service.CommandRejectedException;
+import dengine.cli.Shell;
+import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EngineConfig;
+import dengine.embedded.ServiceReplica;
+import dengine.machine.Service;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `dengine service` against real nodes.
+@Timeout(240)
+final class ServiceCommandTest {
+  @TempDir Path directory;
+
+  private static String order(String item) {
+    return "{\"item\":\"" + item + "\",\"count\":1}";
+  }
+
+  @Test
+  void anOperatorCallsAServiceAndReadsItsRows() {
+    try (var nodes = new ShopNodes(directory, 1)) {
+      assertThat(nodes.output("service", "submit", "shop", "Order", order("tea")))
+          .isEqualToIgnoringNewLines("1");
+      nodes.output("service", "submit", "shop", "Order", order("\\u001b[2J"));
+
+      assertThat(nodes.output("service", "list"))
+          .contains("Order(item: String, count: int", "rows: 2");
+      assertThat(nodes.output("service", "query", "shop", "Count")).isEqualToIgnoringNewLines("2");
+      assertThat(nodes.output("service", "events", "shop", "--after", "0", "--count", "1"))
+          .isEqualToIgnoringNewLines("{\"number\":1,\"event\":{\"Ordered\":{\"item\":\"tea\"}}}");
+      assertThat(nodes.output("service", "rows", "shop", "orders", "--from", "2"))
+          .contains("[2J")
+          .doesNotContain("tea", "\u001b");
+      assertThat(nodes.output("service", "export", "shop").lines())
+          .hasSize(2)
+          .contains("{\"table\":\"orders\",\"key\":1,\"value\":\"tea\"}");
+      assertThat(nodes.run("service", "rows", "shop", "orders", "3")).isOne();
+      assertThat(nodes.run("service", "submit", "shop", "Order", "{\"item\":\"\",\"count\":0}"))
+          .isOne();
+      assertThat(nodes.run("service", "submit", "shop", "Order", "{\"count\":\"x\"}")).isEqualTo(3);
+      assertThat(nodes.shell.err).contains("count");
+      assertThat(nodes.run("service", "submit", "shop", "Crash")).isEqualTo(3);
+      nodes.output("status");
+      assertThat(nodes.shell.out + nodes.shell.err).contains("handlers have failed", "Crash");
+    }
+  }
+
+  @Test
+  void anUnchangedApplicationExposesNothingNew() {
+    try (var nodes =
+        new ShopNodes(
+            directory, 1, "monitoring.service_tools", "false", "monitoring.service_api", "false")) {
+      assertThat(nodes.run("service", "rows", "shop", "orders")).isEqualTo(3);
+      assertThat(nodes.shell.err).contains("monitoring.service_tools");
+      assertThat(nodes.run("service", "cancel-timer", "shop", "a")).isEqualTo(3);
+      assertThat(nodes.call(1, "commands/Order", order("tea"))).startsWith("404");
+      assertThat(nodes.call(1, "openapi.json", null)).startsWith("404");
+    }
+  }
+
+  @Test
+  void failedTimersAreShownRetriedAndCancelled() {
+    try (var nodes = new ShopNodes(directory, 1)) {
+      nodes.output("service", "submit", "shop", "Remind", "{\"id\":\"a\"}");
+      nodes.output("service", "submit", "shop", "Remind", "{\"id\":\"b\"}");
+      ShopNodes.eventually(
+          () ->
+              assertThat(nodes.output("status") + nodes.shell.err)
+                  .contains("2 timers have failed"));
+
+      nodes.output("service", "cancel-timer", "shop", "a");
+      assertThat(nodes.output("service", "timers", "shop", "--failed", "-o", "value").lines())
+          .containsExactly("b");
+      assertThat(nodes.run("service", "cancel-timer", "shop", "a")).isEqualTo(3);
+      assertThat(nodes.output("service", "retry-timer", "shop", "--all")).contains("retrying b");
+      nodes.timersFail.set(false);
+
+      assertThat(nodes.output("service", "events", "shop", "--after", "0", "--count", "1"))
+          .contains("reminder b");
+      assertThat(nodes.output("service", "timers", "shop", "-o", "value")).isBlank();
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aConsumerThatHangsIsShownAndSkipsOneEvent() {
+    CountDownLatch never = new CountDownLatch(1);
+    List<String> mailed = new CopyOnWriteArrayList<>();
+    try (var nodes = new ShopNodes(directory, 3)) {
+      for (EmbeddedEngine engine : nodes.engines.values()) {
+        engine
+            .service(nodes.service)
+            .consume(
+                "mail",
+                event -> {
+                  if (event.number() == 1) {
+                    never.await();
+                  }
+                  mailed.add(event.value().item());
+                });
+      }
+      nodes.output("service", "submit", "shop", "Order", order("poison"));
+      nodes.output("service", "submit", "shop", "Order", order("tea"));
+      ShopNodes.eventually(
+          () ->
+              assertThat(nodes.output("status") + nodes.shell.err)
+                  .contains("dengine service skip shop mail 1"));
+      assertThat(nodes.output("service", "consumers", "shop")).containsPattern("mail +0 +2 +\\w");
+      assertThat(nodes.run("service", "skip", "shop", "mail", "2")).isEqualTo(3);
+
+      nodes.output("service", "skip", "shop", "mail", "1");
+
+      ShopNodes.eventually(() -> assertThat(mailed).containsOnly("tea"));
+      assertThat(nodes.run("service", "skip", "shop", "mail", "1")).isEqualTo(3);
+    }
+  }
+
+  record Add(int amount) implements Command<Integer> {}
+
+  static final class Till {
+    int total;
+  }
+
+  private static Service<Till, Void> till(long rejectedIndex) {
+    return Service.of("till", Till::new)
+        .command(
+            Add.class,
+            (till, add, context) -> {
+              if (context.index() == rejectedIndex) {
+                throw new CommandRejectedException("it stops the nodes");
+              }
+              till.total += add.amount;
+              if (add.amount < 0) {
+                throw new NoClassDefFoundError("Refunds");
+              }
+              return till.total;
+            });
+  }
+
+  @Test
+  void theRunbookRecoversFromACommandThatStopsTheNode() {
+    var config = EngineConfig.of(directory).withDeadline(ShopNodes.LONG);
+    try (var node = ServiceReplica.start(config, till(0))) {
+      node.submit(new Add(5));
+      assertThatThrownBy(() -> node.submit(new Add(-1)))
+          .isInstanceOf(OutcomeUnknownException.class);
+    }
+    Shell shell = new Shell();
+    assertThat(shell.run("log", "inspect", directory.toString())).isZero();
+    String entry = shell.out.lines().filter(line -> line.endsWith("Add")).toList().getLast();
+
+    try (var node =
+        ServiceReplica.start(config, till(Long.parseLong(entry.strip().split(" ", 2)[0])))) {
+      assertThat(node.submit(new Add(1))).isEqualTo(6);
+    }
+  }
+}

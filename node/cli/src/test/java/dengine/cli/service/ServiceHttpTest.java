@@ -1,0 +1,148 @@
+package dengine.cli.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dengine.api.QuotaExceededException;
+import dengine.cli.service.ShopNodes.Order;
+import dengine.cli.service.ShopNodes.WhoAmI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The HTTP API of a service on real nodes.
+@Timeout(240)
+final class ServiceHttpTest {
+  private static final String TEA = "{\"item\":\"tea\",\"count\":1}";
+  private static final String KEY = "Idempotency-Key";
+
+  @TempDir Path directory;
+
+  @Test
+  void badRequestsAreRejectedWithTheirReasonAndChangeNothing() {
+    try (var nodes = new ShopNodes(directory, 1)) {
+      Map.of(
+              "{\"item\":\"tea\"}",
+              "count",
+              "{\"item\":null,\"count\":1}",
+              "item",
+              "{\"item\":\"tea\",\"count\":1.5}",
+              "count",
+              "{\"item\":\"tea\",\"count\":4294967297}",
+              "count",
+              "{\"item\":\"tea\",\"count\":1,\"cuont\":2}",
+              "cuont",
+              TEA + ",\"Crash\":{}",
+              "",
+              "{\"item\":" + "[".repeat(100_000),
+              "item")
+          .forEach(
+              (body, field) ->
+                  assertThat(nodes.call(1, "commands/Order", body))
+                      .startsWith("400")
+                      .contains(field));
+      assertThat(nodes.call(1, "commands/Order", TEA.replace('1', '0')))
+          .startsWith("409")
+          .contains("at least one");
+      assertThat(nodes.call(1, "commands/Crash", "")).startsWith("500");
+      assertThat(nodes.call(1, "commands/Order", null)).startsWith("405");
+      assertThat(nodes.call(1, "commands/Order", TEA, "Content-Type", "text/plain"))
+          .startsWith("415");
+      assertThat(nodes.call(1, "commands/Order", TEA, "Origin", "http://other.example"))
+          .startsWith("403");
+      assertThat(nodes.call(1, "commands/Order", TEA, KEY, "k".repeat(256))).startsWith("400");
+      assertThat(nodes.call(1, "commands/Order", TEA, KEY, "\"\"")).startsWith("400");
+      assertThat(nodes.call(1, "commands/Order", TEA.replace("tea", "x".repeat(1_600_000))))
+          .startsWith("400");
+      assertThat(nodes.call(1, "events?after=7", null)).startsWith("410");
+
+      assertThat(nodes.call(1, "queries/Count", "{}")).isEqualTo("200 0");
+      assertThat(nodes.call(1, "commands/Order", "\ufeff" + TEA + "\r\n")).isEqualTo("200 1");
+    }
+  }
+
+  @Test
+  void theOpenApiDocumentDescribesTheRecords() {
+    try (var nodes = new ShopNodes(directory, 1)) {
+      JsonObject api =
+          JsonParser.parseString(nodes.call(1, "openapi.json", null).substring(4))
+              .getAsJsonObject();
+
+      assertThat(api.getAsJsonObject("paths").keySet())
+          .contains(
+              "/services/shop/commands/Order",
+              "/services/shop/queries/Count",
+              "/services/shop/events");
+      JsonObject order =
+          api.getAsJsonObject("components").getAsJsonObject("schemas").getAsJsonObject("Order");
+      assertThat(order.getAsJsonObject("properties").keySet())
+          .containsExactly("item", "count", "note");
+      assertThat(order.get("required")).hasToString("[\"item\",\"count\"]");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aKeyMakesRetriesSafeThroughAFailover() {
+    try (var nodes = new ShopNodes(directory, 3)) {
+      int leader = nodes.engines.get(1).waitReady(ShopNodes.LONG).id();
+      int other = leader % 3 + 1;
+      ShopNodes.eventually(
+          () -> assertThat(nodes.call(leader, "commands/Order", TEA, KEY, "a")).isEqualTo("200 1"));
+      assertThat(nodes.stream(leader, "events?after=0", 3)).endsWith("id: 1");
+
+      nodes.engines.get(leader).close();
+
+      ShopNodes.eventually(
+          () -> assertThat(nodes.call(other, "commands/Order", TEA, KEY, "a")).isEqualTo("200 1"));
+      assertThat(nodes.call(other, "commands/Order", TEA.replace("tea", "jam"), KEY, "a"))
+          .startsWith("400");
+      assertThat(nodes.call(other, "commands/Order", TEA.replace("tea", "jam"), KEY, "b"))
+          .isEqualTo("200 2");
+      assertThat(nodes.stream(other, "events?after=0", 4, "Last-Event-ID", "1"))
+          .endsWith("id: 2", "data: {\"Ordered\":{\"item\":\"jam\"}}");
+
+      nodes.engines.get(6 - leader - other).close();
+
+      ShopNodes.eventually(
+          () -> assertThat(nodes.call(other, "queries/Count", "{}")).startsWith("503"));
+      assertThat(nodes.call(other, "events", null, "Last-Event-ID", "2")).startsWith("200 retry:");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void keysHaveAShareOfTheQuotaAndDoNotBlockACleanup() {
+    try (var nodes = new ShopNodes(directory, 1, "limits.max_data_size", "4MiB")) {
+      var shop = nodes.engines.get(1).service(nodes.service);
+      for (String item : List.of("x".repeat(100_000), "x".repeat(1000), "x")) {
+        assertThatThrownBy(
+                () ->
+                    IntStream.range(0, 1000)
+                        .forEach(_ -> shop.submit(new Order(item, 1, Optional.empty()))))
+            .isInstanceOf(QuotaExceededException.class);
+      }
+      long last = shop.query(new ShopNodes.Count());
+      assertThat(nodes.call(1, "commands/Order", TEA, KEY, "a")).startsWith("507");
+
+      assertThat(nodes.call(1, "commands/Forget", "{\"order\":" + last + "}", KEY, "b"))
+          .startsWith("200");
+      var calls =
+          IntStream.range(0, 5000)
+              .mapToObj(i -> shop.submitOnceAsync("k" + i, new WhoAmI()))
+              .toList();
+      assertThatThrownBy(() -> calls.forEach(CompletableFuture::join))
+          .hasMessageContaining("share of the quota");
+      assertThat(shop.submit(new WhoAmI())).isEmpty();
+    }
+  }
+}

@@ -1,0 +1,121 @@
+import dengine.api.service.Command;
+import dengine.embedded.EmbeddedEngine;
+import dengine.machine.Context;
+import dengine.machine.Service;
+import dengine.machine.Table;
+import dengine.server.config.ServerConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/// Uses the console's pages for a service that is in trouble.
+final class ServiceCheck {
+
+  private static final String MARKUP = "<img src=x onerror=\"document.title = 'replaced'\">";
+
+  record Order(String item, int count) implements Command<Long> {}
+
+  record Remind(String id) implements Command<Void> {}
+
+  record Reminder(String id) {}
+
+  record Ordered(long order, String item) {}
+
+  record Shop(Table<Long, Order> orders) {
+    long order(Order order, Context<Ordered> context) {
+      long id = orders.size() + 1;
+      orders.put(id, order);
+      context.publish(new Ordered(id, order.item));
+      return id;
+    }
+  }
+
+  private static final Service<Shop, Ordered> SHOP =
+      Service.transactional("shop", Shop.class, Ordered.class)
+          .command(Order.class, Shop::order)
+          .action(
+              Remind.class,
+              (_, it, context) -> context.schedule(it.id, Duration.ZERO, new Reminder(it.id)))
+          .timer(Reminder.class, (shop, _, _) -> shop.orders.get(-1L).orElseThrow());
+
+  private ServiceCheck() {}
+
+  static void run(Browser browser, Path scratch, Path screenshots) throws Exception {
+    ServerConfig config =
+        ServerConfig.builder()
+            .set("cluster.db_root_dir", scratch.resolve("service").toString())
+            .set("cluster.listen_address", "127.0.0.1:0")
+            .set("monitoring.http_address", "127.0.0.1:0")
+            .set("monitoring.service_tools", "true")
+            .build();
+    try (var engine = EmbeddedEngine.builder(config).service(SHOP).start();
+        var load = Executors.newSingleThreadScheduledExecutor()) {
+      engine.waitReady(Browser.TIMEOUT);
+      var shop = engine.service(SHOP);
+      shop.consume("invoices", _ -> {});
+      shop.consume(
+          "mail",
+          _ -> {
+            throw new IllegalStateException("the mail server is down");
+          });
+      shop.submit(new Order(MARKUP, 1), Browser.TIMEOUT);
+      shop.submit(new Remind(MARKUP), Browser.TIMEOUT);
+      IntStream.range(0, 150)
+          .mapToObj(i -> shop.submitAsync(new Order("tea", i)))
+          .toList()
+          .forEach(CompletableFuture::join);
+      var orders =
+          load.scheduleAtFixedRate(
+              () -> shop.submit(new Order("coffee", 2)), 0, 50, TimeUnit.MILLISECONDS);
+
+      browser.open("http://" + engine.httpAddress().orElseThrow() + "/");
+      overviewShowsTheTrouble(browser, screenshots);
+      orders.cancel(false);
+      shop.submit(new Order(MARKUP, 1), Browser.TIMEOUT);
+      browser.sees("td code", "<img src=x");
+      requireText(browser);
+      rowsAndTimersArePaged(browser, screenshots);
+    }
+  }
+
+  private static void overviewShowsTheTrouble(Browser browser, Path screenshots) throws Exception {
+    browser.sees("#banner", "service shop");
+    browser.click("header a", "Services");
+    browser.sees("td", "needs attention");
+    browser.click("td a", "shop");
+    browser.sees("main", "the consumer mail");
+    browser.sees("main", "1 timers have failed");
+    browser.await(
+        "[...document.querySelectorAll('tr')].some(row => row.innerText.startsWith('Order(')"
+            + " && parseFloat(row.cells[1].innerText) > 0)");
+    browser.sees("td code", "coffee");
+    browser.emulate(1280, 1100, "light");
+    browser.screenshot(screenshots.resolve("service.png"));
+    browser.emulate(390, 844, "dark");
+    browser.screenshot(screenshots.resolve("service-phone.png"));
+    browser.emulate(1280, 800, "light");
+  }
+
+  private static void rowsAndTimersArePaged(Browser browser, Path screenshots) throws Exception {
+    browser.click("td a", "orders");
+    browser.sees("main", "100 rows");
+    browser.sees("td code", "<img src=x");
+    requireText(browser);
+    browser.screenshot(screenshots.resolve("service-rows.png"));
+    browser.click("a", "Next");
+    browser.sees("td code", "coffee");
+    browser.click("nav.crumbs a", "shop");
+    browser.click("a.bad", "1");
+    browser.sees("h1", "Failed timers");
+    browser.sees("td code", MARKUP);
+    requireText(browser);
+    browser.screenshot(screenshots.resolve("service-timers.png"));
+  }
+
+  private static void requireText(Browser browser) throws Exception {
+    browser.await("document.title === 'd-engine' && !document.querySelector('main img')");
+  }
+}
