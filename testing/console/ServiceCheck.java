@@ -86,8 +86,8 @@ final class ServiceCheck {
     browser.click("header a", "Services");
     browser.sees("td", "needs attention");
     browser.click("td a", "shop");
-    browser.sees("main", "the consumer mail");
-    browser.sees("main", "1 timers have failed");
+    browser.sees("#banner", "the consumer mail");
+    browser.sees("#banner", "being retried: 1");
     browser.await(
         "[...document.querySelectorAll('tr')].some(row => row.innerText.startsWith('Order(')"
             + " && parseFloat(row.cells[1].innerText) > 0)");
@@ -101,12 +101,12 @@ final class ServiceCheck {
 
   private static void rowsAndTimersArePaged(Browser browser, Path screenshots) throws Exception {
     browser.click("td a", "orders");
-    browser.sees("main", "100 rows");
+    browser.sees("main", "25 rows");
     browser.sees("td code", "<img src=x");
     requireText(browser);
     browser.screenshot(screenshots.resolve("service-rows.png"));
     browser.click("a", "Next");
-    browser.sees("td code", "coffee");
+    browser.sees("td code", "\"count\":48");
     browser.click("nav.crumbs a", "shop");
     browser.click("a.bad", "1");
     browser.sees("h1", "Failed timers");
@@ -116,6 +116,7 @@ final class ServiceCheck {
   }
 
   private static void requireText(Browser browser) throws Exception {
-    browser.await("document.title === 'd-engine' && !document.querySelector('main img')");
+    browser.await(
+        "document.title !== 'replaced' && !document.querySelector(':is(main, #banner) img')");
   }
 }

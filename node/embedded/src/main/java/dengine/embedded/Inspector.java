@@ -10,6 +10,7 @@ import dengine.machine.service.PendingTimer;
 import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceSummary;
+import dengine.machine.typed.FailureLog;
 import dengine.proto.v1.CommandCount;
 import dengine.proto.v1.InterveneRequest;
 import dengine.proto.v1.InterveneResponse;
@@ -23,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +32,7 @@ import java.util.stream.Collectors;
 
 /// Shows a service of either kind to operators, and carries out their interventions.
 record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspector {
+  private static final System.Logger LOG = System.getLogger(FailureLog.class.getName());
   private static final int DEFAULT_LIMIT = 100;
 
   @Override
@@ -189,8 +192,20 @@ record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspector {
           if (outcome instanceof Outcome.Rejected(String why)) {
             throw new InvalidRequestException(why);
           }
+          LOG.log(
+              System.Logger.Level.WARNING,
+              "event=intervention service=%s action=%s"
+                  .formatted(service.types().name(), describe(request)));
           return InterveneResponse.getDefaultInstance();
         });
+  }
+
+  /// Only the audit log has the id of a timer, which is the application's data.
+  private static String describe(InterveneRequest request) {
+    return request.hasSkip()
+        ? "skip consumer=%s number=%d"
+            .formatted(request.getSkip().getConsumer(), request.getSkip().getEvent())
+        : request.getActionCase().name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /// Naming the event makes sure that a repeated call skips no second one.

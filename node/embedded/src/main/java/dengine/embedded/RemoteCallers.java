@@ -11,12 +11,14 @@ import dengine.engine.Node;
 import dengine.engine.spi.Execution;
 import dengine.grpc.service.RemoteService;
 import dengine.grpc.service.ServiceInspector;
+import dengine.json.TypeGraph;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.Sender;
 import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.session.CallerTable;
 import dengine.proto.v1.EventSource;
 import dengine.raft.Ticket;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -114,6 +116,16 @@ final class RemoteCallers implements RemoteService {
   @Override
   public boolean has(String request) {
     return service.types().has(request);
+  }
+
+  @Override
+  public void requireComplete(byte[] json, boolean isQuery) {
+    TypeGraph all = service.types().describe(isQuery);
+    try {
+      all.checkComplete(all.root()).require(json, 0);
+    } catch (IOException incomplete) {
+      throw new InvalidRequestException(String.valueOf(incomplete.getMessage()));
+    }
   }
 
   @Override

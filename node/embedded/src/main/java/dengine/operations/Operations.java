@@ -287,6 +287,8 @@ public final class Operations {
       ServiceApi.register(
           new ServiceApi.Port(routes, gateway, callers, users, tls.clientCertificates()),
           running.serviceTypes());
+    } else if (!running.services().isEmpty()) {
+      routes.serveUnknown("/services/", HttpReply.text(404, "monitoring.service_api is off\n"));
     }
     if (running.port().isEmpty()) {
       String why = "the console needs a node that listens on its own address\n";

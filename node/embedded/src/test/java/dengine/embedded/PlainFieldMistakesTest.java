@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -37,6 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -156,6 +158,53 @@ final class PlainFieldMistakesTest {
       System.clearProperty("dengine.acceptReplay");
     }
     ServiceReplica.start(config(), next).close();
+  }
+
+  @Test
+  void aReplayIsCheckedEvenIfTheStateIsTooLargeToCompareWithOtherNodes() {
+    IntFunction<Service<Till, Void>> large =
+        factor ->
+            Service.of("till", Till::new)
+                .action(
+                    Add.class,
+                    (till, add, context) -> {
+                      till.amounts.addAll(Collections.nCopies(30_000, add.amount));
+                      till.total += factor * add.amount;
+                    });
+    try (var node = ServiceReplica.start(withoutSnapshots(), large.apply(1))) {
+      node.submit(new Add(5));
+    }
+
+    assertThatThrownBy(() -> ServiceReplica.start(config(), large.apply(2)).close())
+        .hasMessageContaining("another state");
+    ServiceReplica.start(config(), large.apply(1)).close();
+  }
+
+  @Test
+  void aFieldThatACodecOrItsCopyForgetsIsNotLost() {
+    Function<Till, byte[]> save = till -> new byte[] {(byte) till.total};
+    Function<byte[], Till> load =
+        bytes -> {
+          Till till = new Till();
+          till.total = bytes[0];
+          return till;
+        };
+    var forgetfulCopy =
+        Service.of("till", Till::new)
+            .action(Add.class, (till, add, context) -> till.total += add.amount)
+            .stateCodec(Codec.of(save::apply, load::apply))
+            .snapshotView(till -> new Till());
+    try (var node = ServiceReplica.start(config(), forgetfulCopy)) {
+      node.submit(new Add(5));
+      node.admin().createSnapshot();
+    }
+
+    try (var node =
+        ServiceReplica.start(config(), till(1).stateCodec(Codec.of(save::apply, load::apply)))) {
+      assertThat(node.query(new Total())).isEqualTo(5);
+      node.submit(new Add(1));
+      assertThatThrownBy(() -> node.admin().createSnapshot()).hasMessageContaining("Till.amounts");
+    }
   }
 
   @ParameterizedTest

@@ -88,7 +88,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
     Tracing tracing = settings.tracing;
     this.spans = tracing == null ? CallSpans.global(cluster) : tracing.spans(cluster);
     this.deadline = settings.deadline;
-    this.commands = new ServiceCommands(settings.service);
+    this.commands = new ServiceCommands(settings.service, settings.isHandWritten);
     this.dispatcher = new CallDispatcher(settings.endpoints, settings.options(), loop);
     Executor listeners = settings.listeners;
     if (listeners == null) {
@@ -207,7 +207,10 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
   @ApiStatus.Internal
   @SuppressWarnings("InvalidBlockTag")
   public static Builder<String> builderForJson(String... endpoints) {
-    return new Builder<>(json -> new String(json, StandardCharsets.UTF_8), endpoints);
+    Builder<String> builder =
+        new Builder<>(json -> new String(json, StandardCharsets.UTF_8), endpoints);
+    builder.isHandWritten = true;
+    return builder;
   }
 
   @Override
@@ -351,6 +354,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
     private @Nullable Tracing tracing;
     private String serverName = "";
     private String service = "";
+    private boolean isHandWritten;
     private String user = "";
     private Callable<char[]> password = () -> new char[0];
 

@@ -186,10 +186,7 @@ final class Containers {
     if ((actual == null || expected == null)
         ? actual != null || expected != null
         : actual.getClass() != expected.getClass()) {
-      throw new JsonException(
-          ("the comparator of this %s would not be restored; make the elements Comparable, or"
-                  + " create it in the initializer of a top-level field of the state")
-              .formatted(value.getClass().getName()));
+      throw HiddenSettings.lost("the comparator", value);
     }
   }
 

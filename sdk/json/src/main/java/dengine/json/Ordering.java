@@ -34,7 +34,9 @@ final class Ordering {
       throw new JsonException("the comparator fails for one of the elements: " + failure, failure);
     }
     Comparator<?> other = Containers.comparator(restored);
-    if (!isHeap && !Objects.equals(other, Containers.comparator(value)) && !agrees(keys, other)) {
+    Comparator<?> own = Containers.comparator(value);
+    if (!Objects.equals(other, own)
+        && (SortKeys.differ(own, other, keys) || (!isHeap && !agrees(keys, other)))) {
       throw HiddenSettings.lost("the comparator", value);
     }
   }

@@ -207,6 +207,29 @@ final class ExactRestoreTest {
     assertThat(board.ties).hasSize(2);
   }
 
+  static final class People {
+    TreeSet<String> all = new TreeSet<>(Comparator.comparing(String::trim));
+  }
+
+  @Test
+  void aReplacedComparatorIsRejectedEvenIfItHappensToGiveTheSameOrder() throws IOException {
+    People same =
+        restored(
+            People::new,
+            state -> {
+              state.all = new TreeSet<>(Comparator.comparing(String::strip));
+              state.all.add("ann");
+            });
+    JsonState<People> json = new JsonState<>(People::new);
+    People changed = json.create();
+    changed.all = new TreeSet<>(Comparator.comparing(String::length));
+    changed.all.addAll(List.of("al", "bob"));
+
+    assertThat(same.all).containsExactly("ann");
+    assertThatThrownBy(() -> saved(json, changed))
+        .hasMessageContainingAll("People.all", "comparator");
+  }
+
   @Test
   void aStoredFieldThatNoLongerHeldItsViewKeepsItsContents() throws IOException {
     Board board = read(Board::new, "{\"names\":[\"ann\"],\"shown\":[\"bob\"]}");

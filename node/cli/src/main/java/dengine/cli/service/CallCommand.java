@@ -53,7 +53,8 @@ abstract class CallCommand extends ClusterCommand {
         case RESULT -> context.out().println(ToolCommand.text(response.getResult()));
         case REJECTED ->
             throw new CommandException(
-                ExitCode.NEGATIVE, "declined: " + ToolCommand.text(response.getRejected()));
+                ExitCode.NEGATIVE,
+                "rejected by the service: " + ToolCommand.text(response.getRejected()));
         case FAILED ->
             throw new CommandException(
                 ExitCode.REJECTED, "failed: " + ToolCommand.text(response.getFailed()));
@@ -69,7 +70,7 @@ abstract class CallCommand extends ClusterCommand {
       name = "submit",
       description = {
         "Submit a command, and print its result as JSON.",
-        "Exit code 1: the service has declined it."
+        "Exit code 1: the service has rejected it."
       })
   static final class Submit extends CallCommand {
     @Option(
@@ -92,7 +93,7 @@ abstract class CallCommand extends ClusterCommand {
       name = "query",
       description = {
         "Run a query, and print its result as JSON.",
-        "Exit code 1: the service has declined it."
+        "Exit code 1: the service has rejected it."
       })
   static final class Query extends CallCommand {
     @Override

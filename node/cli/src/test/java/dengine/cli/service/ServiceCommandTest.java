@@ -52,6 +52,8 @@ final class ServiceCommandTest {
           .isOne();
       assertThat(nodes.run("service", "submit", "shop", "Order", "{\"count\":\"x\"}")).isEqualTo(3);
       assertThat(nodes.shell.err).contains("count");
+      assertThat(nodes.run("service", "submit", "shop", "Order", "{\"count\":1}")).isEqualTo(3);
+      assertThat(nodes.shell.err).contains("item", "required");
       assertThat(nodes.run("service", "submit", "shop", "Crash")).isEqualTo(3);
       nodes.output("status");
       assertThat(nodes.shell.out + nodes.shell.err).contains("handlers have failed", "Crash");
@@ -77,9 +79,7 @@ final class ServiceCommandTest {
       nodes.output("service", "submit", "shop", "Remind", "{\"id\":\"a\"}");
       nodes.output("service", "submit", "shop", "Remind", "{\"id\":\"b\"}");
       ShopNodes.eventually(
-          () ->
-              assertThat(nodes.output("status") + nodes.shell.err)
-                  .contains("2 timers have failed"));
+          () -> assertThat(nodes.output("status") + nodes.shell.err).contains("being retried: 2"));
 
       nodes.output("service", "cancel-timer", "shop", "a");
       assertThat(nodes.output("service", "timers", "shop", "--failed", "-o", "value").lines())

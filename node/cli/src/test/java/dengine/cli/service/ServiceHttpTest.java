@@ -63,6 +63,8 @@ final class ServiceHttpTest {
       assertThat(nodes.call(1, "commands/Order", TEA, KEY, "\"\"")).startsWith("400");
       assertThat(nodes.call(1, "commands/Order", TEA.replace("tea", "x".repeat(1_600_000))))
           .startsWith("400");
+      assertThat(nodes.call(1, "commands/order", TEA)).startsWith("404").contains("not_found");
+      assertThat(nodes.call(1, "events?afer=0", null)).startsWith("400");
       assertThat(nodes.call(1, "events?after=7", null)).startsWith("410");
 
       assertThat(nodes.call(1, "queries/Count", "{}")).isEqualTo("200 0");

@@ -97,7 +97,7 @@ public final class ServiceHealth {
     }
     if (summary.failedTimers() > 0) {
       all.add(
-          "%d timers have failed, and are being retried; see `dengine service timers %s --failed`"
+          "failed timers that are being retried: %d; see `dengine service timers %s --failed`"
               .formatted(summary.failedTimers(), activity.name));
     }
     if (!node.fullVoters().isEmpty() || activity.wasOutOfQuota(RECENT)) {
@@ -140,8 +140,8 @@ public final class ServiceHealth {
     Duration ahead = timeAhead();
     if (ahead.compareTo(MAX_TIME_AHEAD) > 0) {
       all.add(
-          ("the service's time of day is %d s ahead of the clocks, and stands still until they catch"
-                  + " up; if they are right, run `dengine service reset-time %s`")
+          ("the service's time of day is %d s ahead of the clocks, and stands still until they"
+                  + " catch up; if they are right, run `dengine service reset-time %s`")
               .formatted(ahead.toSeconds(), activity.name));
     }
     return all;

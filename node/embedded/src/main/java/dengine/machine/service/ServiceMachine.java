@@ -44,6 +44,7 @@ public final class ServiceMachine<S, E>
 
   /// Hashing this many takes a few milliseconds, once or twice a second.
   private static final int MAX_HASHED_VALUES = 20_000;
+  private static final int MAX_VALUES_FOR_REPLAY = 2_000_000;
 
   /// The same for a rejection and a bug, so that a release may turn one into the other.
   private static final long THREW = -1;
@@ -335,6 +336,20 @@ public final class ServiceMachine<S, E>
     return stateDigest.isEmpty()
         ? stateDigest
         : OptionalLong.of(mix(hash, stateDigest.getAsLong()));
+  }
+
+  @Override
+  public OptionalLong digestForReplay() {
+    OptionalLong digest = digest();
+    if (digest.isEmpty() || comparesState) {
+      return digest;
+    }
+    try {
+      OptionalLong whole = types.state.defaultDigest(state, MAX_VALUES_FOR_REPLAY);
+      return whole.isEmpty() ? whole : OptionalLong.of(mix(digest.getAsLong(), whole.getAsLong()));
+    } catch (IOException unsupported) {
+      return OptionalLong.empty(); // the next snapshot reports it
+    }
   }
 
   /// Empty if the state cannot be saved or its digest throws, which need not be so on the other

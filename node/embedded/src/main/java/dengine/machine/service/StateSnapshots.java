@@ -77,12 +77,17 @@ final class StateSnapshots<S> {
   Captured capture(S state) throws IOException {
     OptionalLong digest = ownDigest(state);
     MemorySnapshot bytes = new MemorySnapshot();
-    if (parts.view == null) {
+    // A digest is the application's own definition of its state.
+    FieldOutline outline = json == null && digest.isEmpty() ? FieldOutline.of(state) : null;
+    S copy =
+        parts.view == null
+            ? null
+            : Objects.requireNonNull(parts.view.apply(state), "snapshotView returned null");
+    if (copy == null || (outline != null && !outline.equals(FieldOutline.of(copy)))) {
       write(state, bytes);
-      return out -> verifyAndWrite(bytes, digest, out);
+      return out -> verifyAndWrite(bytes, digest, outline, out);
     }
     Map<String, Long> fields = json == null ? Map.of() : json.hashFields(state, false);
-    S copy = Objects.requireNonNull(parts.view.apply(state), "snapshotView returned null");
     return out -> {
       if (json == null) {
         write(copy, bytes);
@@ -91,7 +96,7 @@ final class StateSnapshots<S> {
         // Afterwards, to notice commands that have changed the copy meanwhile.
         requireSame(fields, json.hashFields(copy, true));
       }
-      verifyAndWrite(bytes, digest, out);
+      verifyAndWrite(bytes, digest, outline, out);
     };
   }
 
@@ -107,7 +112,8 @@ final class StateSnapshots<S> {
     }
   }
 
-  private void verifyAndWrite(MemorySnapshot bytes, OptionalLong digest, OutputStream out)
+  private void verifyAndWrite(
+      MemorySnapshot bytes, OptionalLong digest, @Nullable FieldOutline outline, OutputStream out)
       throws IOException {
     Optional<S> loaded;
     try {
@@ -121,6 +127,14 @@ final class StateSnapshots<S> {
     if (digest.isPresent() && loaded.isPresent() && !ownDigest(loaded.get()).equals(digest)) {
       throw new IOException(
           "the saved state is incomplete: its digest differs once it is restored");
+    }
+    if (outline != null && loaded.isPresent()) {
+      Optional<String> lost =
+          outline.lostIn(FieldOutline.of(loaded.get()), FieldOutline.of(create()));
+      if (lost.isPresent()) {
+        throw new IOException(
+            lost.get() + ": stateCodec does not restore this field; save it, or mark it transient");
+      }
     }
     bytes.writeTo(out);
   }

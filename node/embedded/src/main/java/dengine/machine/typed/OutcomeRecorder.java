@@ -249,6 +249,12 @@ final class OutcomeRecorder {
     if (storedBefore != null && sum - before != stored.sum() - storedBefore) {
       return "other results, exceptions, timers or events";
     }
+    if (state.isEmpty()) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "event=replay-not-checked detail=\"the state has no digest, so only the outcomes of its"
+              + " commands were compared\"");
+    }
     if (state.orElse(stored.digest()) == stored.digest()) {
       return null;
     }
@@ -268,7 +274,7 @@ final class OutcomeRecorder {
 
   private static String advice(OutcomeRecord stored) {
     return ("Run the release that ran here at %s (%s), and stop it gracefully before you upgrade"
-            + " again.")
+            + " again. If its snapshots fail, fix that first, without changing a rule.")
         .formatted(
             Instant.ofEpochMilli(stored.wallMillis()).truncatedTo(ChronoUnit.SECONDS),
             new String(stored.release(), StandardCharsets.UTF_8));

@@ -3,6 +3,7 @@ package dengine.machine.typed;
 import dengine.engine.application.ApplicationCode;
 import dengine.engine.spi.StateMachine;
 import java.io.IOException;
+import java.util.OptionalLong;
 
 /// A `SimpleStateMachine` that runs a service: it also changes when time passes, and verifies its
 /// own snapshots. [TypedAdapter] makes these calls.
@@ -28,6 +29,10 @@ public interface TimedMachine {
 
   /// Whether the latest digest covers the application's state.
   boolean comparesState();
+
+  /// The digest for checking a replay. It is taken less often than that for comparing nodes, so it
+  /// covers larger states. Empty if it does not cover the state.
+  OptionalLong digestForReplay();
 
   /// Whether the application supplies the digest.
   boolean hasOwnDigest();

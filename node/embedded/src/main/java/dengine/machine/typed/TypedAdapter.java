@@ -111,7 +111,14 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
 
   /// Records the outcomes of commands in a node's storage. Called before the node starts.
   public void recordIn(StorageEngine storage, Clock clock) {
-    application.recorder = new OutcomeRecorder(storage, clock, log, this::digest, application);
+    application.recorder =
+        new OutcomeRecorder(storage, clock, log, this::digestForReplay, application);
+  }
+
+  private OptionalLong digestForReplay() {
+    return current() instanceof TimedMachine timed
+        ? Callbacks.digest(timed::digestForReplay, log)
+        : digest();
   }
 
   @Override

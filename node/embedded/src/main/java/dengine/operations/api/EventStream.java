@@ -12,6 +12,7 @@ import dengine.proto.v1.EventSource;
 import dengine.proto.v1.FetchEvents;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Sends a service's events as server-sent events, whose ids are their numbers. Used by one thread.
@@ -39,6 +40,9 @@ final class EventStream implements HttpReply.Rest {
 
   /// Finds the position. A problem with it becomes the response's status, so a browser gives up.
   HttpReply open(HttpQuery query) {
+    if (!Set.of("after").containsAll(query.parameters().keySet())) {
+      throw new InvalidRequestException("the only parameter is after");
+    }
     String after = query.headers().getOrDefault("last-event-id", query.parameter("after"));
     if (!after.matches("\\d{0,18}")) {
       throw new InvalidRequestException(

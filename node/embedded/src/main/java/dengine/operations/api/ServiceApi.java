@@ -69,6 +69,13 @@ public final class ServiceApi {
 
   /// Registers the routes of a node's services.
   public static void register(Port port, List<ServiceTypes<?, ?>> services) {
+    port.http.serveUnknown(
+        "/services/",
+        ApiErrors.reply(
+            404,
+            "not_found",
+            "no such service, command or query; /services/NAME/openapi.json lists the"
+                + " paths, which are case-sensitive"));
     Semaphore calls = new Semaphore(MAX_CALLS);
     Semaphore streams = new Semaphore(MAX_STREAMS);
     services.forEach(types -> new ServiceApi(port, types, calls, streams).register());
@@ -148,7 +155,7 @@ public final class ServiceApi {
       throw new PermissionDeniedException(String.valueOf(wrong.getMessage()), true);
     }
     if (rules.isEnabled() && !rules.knows(caller)) {
-      throw rules.denial(caller, "use a service");
+      throw new PermissionDeniedException("send a user and its password, or a valid token", true);
     }
     return caller;
   }

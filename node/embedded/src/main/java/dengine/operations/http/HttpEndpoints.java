@@ -94,6 +94,7 @@ public final class HttpEndpoints implements AutoCloseable {
   private final ExecutorService threads;
   private final Map<String, Function<HttpQuery, HttpReply>> sources = new ConcurrentSkipListMap<>();
   private final Map<String, Function<HttpPost, HttpReply>> actions = new ConcurrentSkipListMap<>();
+  private final Map<String, HttpReply> unknown = new ConcurrentHashMap<>();
   private final Semaphore uploads = new Semaphore(UploadLimit.MAX_BYTES);
   private final Set<String> largePaths = ConcurrentHashMap.newKeySet();
   private final Semaphore downloads = new Semaphore(MAX_DOWNLOADS);
@@ -173,6 +174,17 @@ public final class HttpEndpoints implements AutoCloseable {
   /// Sets the function for a path that accepts only POST. It may block.
   public void servePost(String path, Function<HttpPost, HttpReply> action) {
     actions.put(path, action);
+  }
+
+  /// Sets the response to the unknown paths below a directory.
+  public void serveUnknown(String directory, HttpReply reply) {
+    unknown.put(directory, reply);
+  }
+
+  private HttpReply notFound(String path) {
+    String available = "available paths: " + String.join(" ", sources.keySet()) + "\n";
+    String directory = path.substring(0, path.indexOf('/', 1) + 1);
+    return unknown.getOrDefault(directory, HttpReply.text(404, available));
   }
 
   /// The configured host with the actual port.
@@ -326,8 +338,7 @@ public final class HttpEndpoints implements AutoCloseable {
       if (httpsOnly) {
         send(context, method, HttpReply.text(400, "this port accepts HTTPS only\n"));
       } else if (source == null && action == null) {
-        String available = "available paths: " + String.join(" ", sources.keySet()) + "\n";
-        send(context, method, HttpReply.text(404, available));
+        send(context, method, notFound(query.path()));
       } else if (action != null && method.equals(HttpMethod.POST)) {
         HttpPost post = new HttpPost(query, Bytes.wrap(ByteBufUtil.getBytes(request.content())));
         threads.execute(() -> sendUnlessClosed(context, method, ask(post, action)));

@@ -39,6 +39,7 @@ final class UnknownKeys {
         + key
         + ": unknown key"
         + LegacyKeys.adviceFor(key)
+            .filter(advice -> !key.startsWith("monitoring.") || similar(key, known).isEmpty())
             .map(advice -> " (only the original d-engine has it): " + advice)
             .orElseGet(() -> suggestion(key, known));
   }

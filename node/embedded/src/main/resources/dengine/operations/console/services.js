@@ -2,7 +2,7 @@
 
 import {get, live} from './api.js';
 import {samples} from './cluster.js';
-import {badge, button, card, error, facts, h, table} from './dom.js';
+import {badge, button, card, facts, h, table} from './dom.js';
 import {count, duration, number} from './format.js';
 import {go, link, pager, reload} from './routes.js';
 
@@ -27,12 +27,12 @@ async function find(name) {
   return found;
 }
 
-const problemsOf = ({name}) => (samples.at(-1)?.members ?? []).flatMap(member =>
-  (member.serviceProblems ?? []).filter(problem => problem.startsWith(`service ${name}: `))
-    .map(problem => `Node ${member.id}: ${problem.slice(`service ${name}: `.length)}.`));
+/** The banner says what the trouble is. */
+const inTrouble = ({name}) => (samples.at(-1)?.members ?? []).some(member =>
+  (member.serviceProblems ?? []).some(problem => problem.startsWith(`service ${name}: `)));
 
 const state = service =>
-  problemsOf(service).length > 0 ? badge('needs attention', 'bad') : badge('healthy', 'good');
+  inTrouble(service) ? badge('needs attention', 'bad') : badge('healthy', 'good');
 
 export const servicesView = () => [
   h('div.bar', h('h1', 'Services')),
@@ -88,7 +88,6 @@ const timerLink = (service, total, failed) =>
 
 function summary(service) {
   return [
-    problemsOf(service).map(error),
     facts({
       'State': state(service),
       'Pending timers': timerLink(service, service.timers, ''),

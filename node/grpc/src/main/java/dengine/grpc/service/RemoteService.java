@@ -81,6 +81,11 @@ public interface RemoteService {
   /// The leader, if it is known and serves.
   Optional<Leader> leader();
 
+  /// Checks a request that was written by hand. Unlike the other methods, it throws.
+  ///
+  /// @throws dengine.api.InvalidRequestException if a component is absent or null, but not optional
+  void requireComplete(byte[] json, boolean isQuery);
+
   /// Applies a command.
   ///
   /// @param ticket null if the caller does not retry

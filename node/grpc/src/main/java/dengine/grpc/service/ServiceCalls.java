@@ -52,9 +52,13 @@ record ServiceCalls(
               if (request.hasOnce() && once.getKey().isEmpty()) {
                 throw new InvalidRequestException("the idempotency key is empty");
               }
-              return router
-                  .forRequest(caller, request.getService(), Part.COMMAND, name)
-                  .submit(command, ticket, caller.user(), once.getKey(), pipeline.deadline());
+              RemoteService service =
+                  router.forRequest(caller, request.getService(), Part.COMMAND, name);
+              if (request.getComplete()) {
+                service.requireComplete(command, false);
+              }
+              return service.submit(
+                  command, ticket, caller.user(), once.getKey(), pipeline.deadline());
             }),
         tracked);
   }
@@ -70,14 +74,18 @@ record ServiceCalls(
     var policy = options.readPolicy(request.hasPolicy(), request.getPolicy());
     return report(
         call(
-            () ->
-                router
-                    .forRequest(
-                        pipeline.caller(),
-                        request.getService(),
-                        Part.QUERY,
-                        () -> name(request.getQuery()))
-                    .query(query, pipeline.caller().user(), policy, pipeline.deadline())),
+            () -> {
+              RemoteService service =
+                  router.forRequest(
+                      pipeline.caller(),
+                      request.getService(),
+                      Part.QUERY,
+                      () -> name(request.getQuery()));
+              if (request.getComplete()) {
+                service.requireComplete(query, true);
+              }
+              return service.query(query, pipeline.caller().user(), policy, pipeline.deadline());
+            }),
         tracked);
   }
 

@@ -14,13 +14,15 @@ import java.time.Duration;
 /// Creates the session commands for an application's service.
 ///
 /// @param service its name; empty to let the node choose
-public record ServiceCommands(String service) {
+/// @param complete whether the node rejects a request that lacks a component
+public record ServiceCommands(String service, boolean complete) {
 
   /// Applies a command. The dispatcher adds its ticket.
   ///
   /// @param key the idempotency key; empty for none
   public ClientCommand<ServiceResponse> submit(String json, String key) {
-    SubmitRequest.Builder request = SubmitRequest.newBuilder().setService(service);
+    SubmitRequest.Builder request =
+        SubmitRequest.newBuilder().setService(service).setComplete(complete);
     if (key.isEmpty()) {
       request.setCommand(json);
     } else {
@@ -37,6 +39,7 @@ public record ServiceCommands(String service) {
     var query =
         QueryRequest.newBuilder()
             .setQuery(json)
+            .setComplete(complete)
             .setService(service)
             .setPolicy(ClientCommand.wire(policy));
     return new ClientCommand<>(
