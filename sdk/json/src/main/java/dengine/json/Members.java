@@ -140,7 +140,7 @@ final class Members {
     Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
     String advice =
         cause instanceof IllegalAccessException
-            ? "; if the field is final, start the JVM with --enable-final-field-mutation=ALL-UNNAMED,"
+            ? "; if the field is final, start Java with --enable-final-field-mutation=ALL-UNNAMED,"
                 + " or with com.google.gson on the module path"
             : "";
     return new JsonException(
