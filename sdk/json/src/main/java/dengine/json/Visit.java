@@ -79,8 +79,8 @@ final class Visit {
 
   /// Forgets what has been visited until the result is run, for contents that appear twice.
   Runnable setAside() {
-    Map<Object, Earlier> seenBefore = seen;
-    Map<Object, Object> viewedBefore = viewed;
+    var seenBefore = seen;
+    var viewedBefore = viewed;
     seen = new IdentityHashMap<>();
     viewed = null;
     return () -> {

@@ -120,7 +120,7 @@ final class ExactRestoreTest {
     final EnumSet<DayOfWeek> days = EnumSet.noneOf(DayOfWeek.class);
     final Map<String, Integer> ranks = new TreeMap<>();
     final Set<String> ranked = new TreeSet<>(Comparator.comparing(ranks::get));
-    Set<String> sorted = new TreeSet<>(Comparator.comparing(String::length));
+    Set<String> sorted = new TreeSet<>(Comparator.comparingInt(String::length));
     Queue<String> replaced = new ArrayBlockingQueue<>(2);
   }
 
@@ -169,7 +169,7 @@ final class ExactRestoreTest {
     changed.ranked.addAll(changed.ranks.keySet());
     changed.ranks.put("b", 1);
     Loose replaced = json.create();
-    replaced.sorted = new TreeSet<>(Comparator.comparing(String::trim));
+    replaced.sorted = new TreeSet<>(Comparator.comparingInt(name -> name.charAt(0)));
     replaced.sorted.addAll(List.of("aa", "b"));
 
     assertThatThrownBy(() -> saved(json, changed)).hasMessageContainingAll("Loose.ranked", "order");
@@ -184,7 +184,7 @@ final class ExactRestoreTest {
     TreeSet<Integer> ties = new TreeSet<>((one, other) -> one < other ? -1 : 1);
     TreeSet<String> rank =
         new TreeSet<>(
-            Comparator.comparing((String name) -> -score.getOrDefault(name, 0))
+            Comparator.comparingInt((String name) -> -score.getOrDefault(name, 0))
                 .thenComparing(Comparator.naturalOrder()));
   }
 
@@ -222,7 +222,7 @@ final class ExactRestoreTest {
             });
     JsonState<People> json = new JsonState<>(People::new);
     People changed = json.create();
-    changed.all = new TreeSet<>(Comparator.comparing(String::length));
+    changed.all = new TreeSet<>(Comparator.comparing(name -> "x" + name));
     changed.all.addAll(List.of("al", "bob"));
 
     assertThat(same.all).containsExactly("ann");
