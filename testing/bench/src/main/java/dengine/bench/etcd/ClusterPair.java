@@ -17,6 +17,9 @@ record ClusterPair(ServerCluster ours, ServerCluster other) {
   /// etcd has no JIT compiler, so it only needs to open connections and fill its caches.
   private static final Duration MAX_ETCD_WARM_UP = Duration.ofSeconds(2);
 
+  private static final int MAX_EXTRA_WARM_UPS = 12;
+  private static final double STEADY_FACTOR = 1.05;
+
   /// Work on one running cluster.
   @FunctionalInterface
   interface Turn {
@@ -113,6 +116,23 @@ record ClusterPair(ServerCluster ours, ServerCluster other) {
       boolean capped = !cluster.isDengine() && time.compareTo(MAX_ETCD_WARM_UP) > 0;
       var _ =
           new SlotTotals(false).run(cluster, load, (capped ? MAX_ETCD_WARM_UP : time).dividedBy(2));
+    }
+    for (ServerCluster cluster : List.of(ours, other)) {
+      if (cluster.isDengine()) {
+        awaitSteadyRate(cluster, load, time.dividedBy(2));
+      }
+    }
+  }
+
+  /// Continues until two slots in a row have been no faster than the best one before them.
+  private static void awaitSteadyRate(
+      ServerCluster cluster, Function<ServerCluster, ClosedLoop> load, Duration slot)
+      throws Exception {
+    double best = 0;
+    for (int i = 0, steady = 0; steady < 2 && i < MAX_EXTRA_WARM_UPS; i++) {
+      double rate = new SlotTotals(false).run(cluster, load, slot);
+      steady = rate <= best * STEADY_FACTOR ? steady + 1 : 0;
+      best = Math.max(best, rate);
     }
   }
 }

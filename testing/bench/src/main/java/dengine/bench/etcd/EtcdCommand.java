@@ -57,9 +57,12 @@ public final class EtcdCommand implements Callable<Integer> {
     LOCK,
     KEEPALIVE,
     LEASE,
+    LARGE,
+    /// On a new cluster, so that a restart has only the small keys to load.
     FAILOVER,
     RECOVERY,
-    LARGE,
+    /// A snapshot for a follower. Only measured with a delay.
+    TRANSFER,
     /// Unary puts in long slots.
     SUSTAINED,
     /// The same through `GrpcClient`.
@@ -83,7 +86,7 @@ public final class EtcdCommand implements Callable<Integer> {
 
     /// Whether its slots are too short to warm up a new cluster.
     boolean needsWarmCluster() {
-      return this == LARGE || EnumSet.range(PUT, LEASE).contains(this);
+      return EnumSet.range(PUT, LARGE).contains(this);
     }
   }
 
@@ -103,6 +106,15 @@ public final class EtcdCommand implements Callable<Integer> {
       split = ",",
       description = "What is measured: ${COMPLETION-CANDIDATES}.")
   List<Work> work = List.of(Work.values());
+
+  @Option(
+      names = "--round-trip",
+      paramLabel = "MS",
+      description = "Delay the traffic between the nodes, so that a round trip takes this long.")
+  int roundTripMillis;
+
+  @Option(names = "--transfer", paramLabel = "MB", description = "The size for `transfer`.")
+  int transferSize = 200;
 
   @Option(names = "--stored", paramLabel = "N", description = "Keys that `recovery` stores.")
   int keys = 1_000_000;
@@ -162,6 +174,13 @@ public final class EtcdCommand implements Callable<Integer> {
     }
     for (String store : stores) {
       run(store, nodes, EnumSet.range(Work.IDLE, Work.LARGE));
+      run(store, nodes, Set.of(Work.FAILOVER, Work.RECOVERY));
+      if (roundTripMillis > 0) {
+        run(store, nodes, Set.of(Work.TRANSFER));
+      } else if (work.equals(List.of(Work.TRANSFER))) {
+        System.err.println("transfer needs --round-trip");
+        return 64;
+      }
       run(store, nodes, Set.of(Work.SUSTAINED, Work.CLIENT));
       run(store, nodes, Set.of(Work.USER));
       run(store, nodes, Set.of(Work.LIST));
@@ -181,17 +200,23 @@ public final class EtcdCommand implements Callable<Integer> {
     if (kinds.isEmpty()) {
       return;
     }
-    var settings = Map.of("DENGINE__STORAGE__STATE_MACHINE", store);
+    Map<String, String> settings = new HashMap<>(Map.of("DENGINE__STORAGE__STATE_MACHINE", store));
+    Map<String, String> ofEtcd = Map.of();
+    if (group.contains(Work.TRANSFER)) { // neither side may send its log instead
+      settings.put("DENGINE__RAFT__SNAPSHOT__RETAINED_LOG_ENTRIES", "0");
+      ofEtcd = Map.of("ETCD_SNAPSHOT_COUNT", "100", "ETCD_SNAPSHOT_CATCHUP_ENTRIES", "10");
+    }
+    Duration roundTrip = Duration.ofMillis(roundTripMillis);
     var program = new ServerProgram.Dengine(store, ServerProgram.Dengine.LAUNCHER, settings);
     ServerProgram reference =
         baseline.isEmpty()
-            ? new ServerProgram.Etcd(binary)
+            ? new ServerProgram.Etcd(binary, ofEtcd)
             : new ServerProgram.Dengine("baseline", baseline, settings);
     Path directory = Files.createTempDirectory(options.dir(), "dengine-bench-");
-    try (var other = new ServerCluster(reference, size, directory);
-        var ours = new ServerCluster(program, size, directory)) {
+    try (var other = new ServerCluster(reference, size, directory, roundTrip);
+        var ours = new ServerCluster(program, size, directory, roundTrip)) {
       ClusterPair clusters = ClusterPair.suspended(ours, other);
-      if (group.contains(Work.PUT)) {
+      if (group.contains(Work.PUT) || group.contains(Work.FAILOVER)) {
         boolean warmUp = kinds.stream().anyMatch(Work::needsWarmCluster);
         clusters.inTurns(cluster -> prepare(cluster, warmUp));
       }
@@ -243,6 +268,7 @@ public final class EtcdCommand implements Callable<Integer> {
       case LEASE -> leases(clusters);
       case FAILOVER -> RecoveryTimes.failover(clusters, options.slots());
       case RECOVERY -> RecoveryTimes.recovery(clusters, keys);
+      case TRANSFER -> RecoveryTimes.transfer(clusters, transferSize);
       case SUSTAINED -> sustained.unary(clusters);
       case CLIENT -> sustained.client(clusters, 100);
       case USER -> {

@@ -1,6 +1,8 @@
 package dengine.bench.etcd;
 
+import com.google.protobuf.ByteString;
 import dengine.bench.measure.Comparison;
+import dengine.bench.measure.Payload;
 import dengine.chaos.cluster.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +18,9 @@ import java.util.function.ObjDoubleConsumer;
 
 /// Measures how long failovers, restarts and catch-ups take.
 final class RecoveryTimes {
+
+  private static final int MB = 1_000_000;
+  private static final int VALUE_BYTES = 100_000;
 
   private RecoveryTimes() {}
 
@@ -70,6 +75,40 @@ final class RecoveryTimes {
     results.forEach((what, seconds) -> clusters.print(what + ", s", seconds));
   }
 
+  /// A follower misses a load, and needs a snapshot. The transfer is timed at the proxy, from its
+  /// first MB until the size of the data has passed, so neither the start nor the restore counts.
+  static void transfer(ClusterPair clusters, int megabytes) throws Exception {
+    List<Double> seconds = new ArrayList<>();
+    clusters.inTurns(
+        cluster -> {
+          int leader = cluster.leader();
+          int follower = (leader + 1) % cluster.size();
+          cluster.kill(follower);
+          ByteString value = ByteString.copyFrom(Payload.random(VALUE_BYTES));
+          cluster
+              .atLeader()
+              .fill(0, megabytes * (MB / VALUE_BYTES), 1, key -> "t" + key, _ -> value);
+          if (cluster.isDengine()) {
+            cluster.client().admin().createSnapshot();
+          }
+          cluster.awaitIdle();
+          long before = cluster.bytesSentTo(follower);
+          cluster.restart(follower);
+          awaitBytes(cluster, follower, before + MB);
+          long start = System.nanoTime();
+          awaitBytes(cluster, follower, before + (long) megabytes * MB);
+          seconds.add(secondsSince(start));
+          await(cluster, follower, ServerCluster.PATIENCE, calls -> calls.put(0));
+        });
+    clusters.print("transfer of " + megabytes + " MB, s", seconds);
+  }
+
+  private static void awaitBytes(ServerCluster cluster, int node, long bytes) {
+    Await.await("a snapshot of " + cluster.name(), ServerCluster.PATIENCE)
+        .pollInterval(Duration.ofMillis(2))
+        .until(() -> cluster.bytesSentTo(node) >= bytes);
+  }
+
   /// Starts a node, and returns the time until its first linearizable read of small key 0.
   static double secondsToRestart(ServerCluster cluster, int node, Duration timeout) {
     cluster.restart(node);
@@ -88,7 +127,10 @@ final class RecoveryTimes {
       int node,
       Duration timeout,
       Function<EtcdCalls, CompletableFuture<?>> call) {
-    EtcdCalls calls = new EtcdCalls(cluster.channel(node), Duration.ofMillis(100));
+    EtcdCalls calls =
+        new EtcdCalls(
+            cluster.channel(node),
+            Duration.ofMillis(100).plus(cluster.roundTrip().multipliedBy(4)));
     Await.await("a response from " + cluster.name(), timeout)
         .failFast("node " + (node + 1) + " has exited", () -> !cluster.isRunning(node))
         .ignoreExceptionsInstanceOf(CompletionException.class)

@@ -5,6 +5,8 @@ import dengine.api.ReadPolicy;
 import dengine.chaos.cluster.Await;
 import dengine.client.GrpcClient;
 import dengine.fixtures.TestPorts;
+import dengine.fixtures.network.LinkMode;
+import dengine.fixtures.network.TcpProxy;
 import dengine.fixtures.process.ChildProcess;
 import dengine.fixtures.process.Launcher;
 import dengine.proto.etcd.MaintenanceGrpc;
@@ -46,16 +48,27 @@ final class ServerCluster implements AutoCloseable {
   private final Path directory;
   private final List<String> clients;
   private final List<String> peers;
+  private final List<TcpProxy> links = new ArrayList<>();
   private final List<ChildProcess> processes = new ArrayList<>();
   private final List<ManagedChannel> channels;
   private @Nullable GrpcClient client;
   private int lastLeader;
 
   ServerCluster(ServerProgram program, int nodes, Path parent) throws IOException {
+    this(program, nodes, parent, Duration.ZERO);
+  }
+
+  /// @param roundTrip the delay between the nodes; clients have none
+  ServerCluster(ServerProgram program, int nodes, Path parent, Duration roundTrip)
+      throws IOException {
     this.program = program;
     this.directory = Files.createDirectories(parent.resolve(program.name()));
     this.clients = Stream.generate(TestPorts::address).limit(nodes).toList();
-    this.peers = Stream.generate(TestPorts::address).limit(nodes).toList();
+    this.peers = isDengine() ? clients : Stream.generate(TestPorts::address).limit(nodes).toList();
+    for (String peer : roundTrip.isZero() ? List.<String>of() : peers) {
+      links.add(TcpProxy.to(Integer.parseInt(peer.substring(peer.indexOf(':') + 1))));
+      links.getLast().mode(new LinkMode.Delay(roundTrip.dividedBy(2)));
+    }
     this.channels = clients.stream().map(ServerCluster::connect).toList();
     for (int node = 0; node < nodes; node++) {
       processes.add(launch(node));
@@ -64,6 +77,10 @@ final class ServerCluster implements AutoCloseable {
 
   String name() {
     return program.name();
+  }
+
+  Duration roundTrip() {
+    return links.isEmpty() ? Duration.ZERO : links.getFirst().mode().delay().multipliedBy(2);
   }
 
   int size() {
@@ -160,6 +177,11 @@ final class ServerCluster implements AutoCloseable {
     return DiskUsage.bytesWritten(directory);
   }
 
+  /// The bytes that its peers have sent to a node. Only known if there is a delay.
+  long bytesSentTo(int node) {
+    return links.get(node).counters().forwardBytes();
+  }
+
   long diskSpace(int node) throws IOException {
     return DiskUsage.size(directory.resolve("node-" + (node + 1)));
   }
@@ -248,6 +270,7 @@ final class ServerCluster implements AutoCloseable {
   public void close() {
     channels.forEach(ManagedChannel::shutdownNow);
     processes.forEach(ChildProcess::close);
+    links.forEach(TcpProxy::close);
     closeClient();
   }
 
@@ -276,7 +299,9 @@ final class ServerCluster implements AutoCloseable {
 
   private ChildProcess launch(int node) {
     Path data = directory.resolve("node-" + (node + 1));
-    Launcher launcher = Launcher.program(program.command(node, data, clients, peers));
+    List<String> members = links.isEmpty() ? peers : links.stream().map(TcpProxy::address).toList();
+    Launcher launcher =
+        Launcher.program(program.command(node, data, clients.get(node), peers.get(node), members));
     for (Map.Entry<String, String> variable : program.environment().entrySet()) {
       launcher = launcher.environment(variable.getKey(), variable.getValue());
     }

@@ -20,8 +20,10 @@ sealed interface ServerProgram {
 
   /// The command line of a node.
   ///
-  /// @param node its place in the lists of addresses
-  List<String> command(int node, Path data, List<String> clients, List<String> peers);
+  /// @param node its place in `members`
+  /// @param peer where it listens for peers; for d-engine the same as `client`
+  /// @param members the addresses at which the nodes reach each other
+  List<String> command(int node, Path data, String client, String peer, List<String> members);
 
   /// The bytes of a node's heap that are in use after a full collection.
   long liveHeap(long pid, String address) throws IOException;
@@ -42,13 +44,14 @@ sealed interface ServerProgram {
     static final String HISTORY = "DENGINE__STORAGE__HISTORY__ENABLE";
 
     @Override
-    public List<String> command(int node, Path data, List<String> clients, List<String> peers) {
+    public List<String> command(
+        int node, Path data, String client, String peer, List<String> members) {
       return List.of(
           launcher,
           "server",
           "--node-id=" + (node + 1),
-          "--listen=" + clients.get(node),
-          "--initial-cluster=" + members("", clients),
+          "--listen=" + client,
+          "--initial-cluster=" + initialCluster("", members),
           "--dir=" + data);
     }
 
@@ -62,23 +65,28 @@ sealed interface ServerProgram {
 
   /// etcd with its defaults, but with enough quota for all versions of the large values that a run
   /// writes.
-  record Etcd(String binary) implements ServerProgram {
+  record Etcd(String binary, Map<String, String> environment) implements ServerProgram {
+    Etcd(String binary) {
+      this(binary, Map.of());
+    }
+
     @Override
     public String name() {
       return "etcd";
     }
 
     @Override
-    public List<String> command(int node, Path data, List<String> clients, List<String> peers) {
+    public List<String> command(
+        int node, Path data, String client, String peer, List<String> members) {
       return List.of(
           binary,
           "--name=" + (node + 1),
           "--data-dir=" + data,
-          "--listen-client-urls=http://" + clients.get(node),
-          "--advertise-client-urls=http://" + clients.get(node),
-          "--listen-peer-urls=http://" + peers.get(node),
-          "--initial-advertise-peer-urls=http://" + peers.get(node),
-          "--initial-cluster=" + members("http://", peers),
+          "--listen-client-urls=http://" + client,
+          "--advertise-client-urls=http://" + client,
+          "--listen-peer-urls=http://" + peer,
+          "--initial-advertise-peer-urls=http://" + members.get(node),
+          "--initial-cluster=" + initialCluster("http://", members),
           "--quota-backend-bytes=" + (8L << 30),
           "--log-level=error",
           "--enable-pprof");
@@ -94,7 +102,7 @@ sealed interface ServerProgram {
     }
   }
 
-  private static String members(String scheme, List<String> addresses) {
+  private static String initialCluster(String scheme, List<String> addresses) {
     return IntStream.range(0, addresses.size())
         .mapToObj(i -> (i + 1) + "=" + scheme + addresses.get(i))
         .collect(Collectors.joining(","));

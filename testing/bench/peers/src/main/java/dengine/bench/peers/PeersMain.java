@@ -48,9 +48,11 @@ import picocli.CommandLine.TypeConversionException;
       "  ours-memory       d-engine: files, but no write waits for a sync; no sockets",
       "  microraft         MicroRaft: no files, no sockets",
       "  ours-remote       a Service, called through ReplicaClient",
+      "  ours-tables       the same with tables",
       "  jraft-remote      jraft, called through its RPC client",
       "  ratis-remote      ratis, called through RaftClient",
-      "  baseline          like ours, with the build that --baseline names"
+      "  baseline          like ours, with the build that --baseline names",
+      "  baseline-remote   like ours-remote, with that build"
     },
     showDefaultValues = true,
     sortOptions = false,
@@ -68,8 +70,9 @@ public final class PeersMain implements Callable<Integer> {
       paramLabel = "SIDE",
       split = ",",
       showDefaultValue = Help.Visibility.NEVER,
-      description = "The sides that run, in this order. Default: all except baseline.")
-  private List<Side> sides = List.copyOf(EnumSet.complementOf(EnumSet.of(Side.BASELINE)));
+      description = "The sides that run, in this order. Default: all except the baselines.")
+  private List<Side> sides =
+      List.copyOf(EnumSet.complementOf(EnumSet.of(Side.BASELINE, Side.BASELINE_REMOTE)));
 
   @Option(
       names = "--baseline",
@@ -159,7 +162,7 @@ public final class PeersMain implements Callable<Integer> {
         Files.isDirectory(dir) && Files.isWritable(dir),
         "--dir = " + dir + ", permitted: a directory that can be written to");
     require(
-        sides.contains(Side.BASELINE) == (baseline != null),
+        sides.stream().anyMatch(Side::isBaseline) == (baseline != null),
         "--baseline and the side baseline need each other: --sides ours,baseline --baseline PATH");
     require(
         baseline == null || Files.isDirectory(baseline),
@@ -204,7 +207,7 @@ public final class PeersMain implements Callable<Integer> {
   }
 
   private String classPath(Side side) throws URISyntaxException {
-    if (side != Side.BASELINE) {
+    if (!side.isBaseline()) {
       return System.getProperty(side.isOurs() ? "java.class.path" : "dengine.peers.class.path");
     }
     // The load generator is this build's, so that only the engine differs.

@@ -7,6 +7,7 @@ import dengine.client.ReplicaClient;
 import dengine.embedded.ServiceReplica;
 import dengine.machine.Service;
 import dengine.server.config.ServerConfig;
+import dengine.server.config.ServerConfigBuilder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,23 +36,23 @@ final class DengineRemote implements Nodes {
 
   DengineRemote(Path data) {
     List<String> addresses = Loopback.freeTcpPorts(COUNT).stream().map(Loopback::address).toList();
-    StringJoiner members = new StringJoiner(",");
     for (int id = 1; id <= COUNT; id++) {
-      members.add(id + "=" + addresses.get(id - 1));
-    }
-    for (int id = 1; id <= COUNT; id++) {
-      ServerConfig config =
-          ServerConfig.builder()
-              .forReplica()
-              .set("cluster.node_id", Integer.toString(id))
-              .set("cluster.initial_cluster", members.toString())
-              .set("cluster.listen_address", addresses.get(id - 1))
-              .set("cluster.db_root_dir", data.resolve("node-" + id).toString())
-              .set("cluster.serve_clients", "true")
-              .build();
-      replicas.add(ServiceReplica.start(config, SERVICE));
+      replicas.add(ServiceReplica.start(config(id, addresses, data).forReplica().build(), SERVICE));
     }
     client = ReplicaClient.connect(String.join(",", addresses));
+  }
+
+  static ServerConfigBuilder config(int id, List<String> addresses, Path data) {
+    StringJoiner members = new StringJoiner(",");
+    for (int member = 1; member <= COUNT; member++) {
+      members.add(member + "=" + addresses.get(member - 1));
+    }
+    return ServerConfig.builder()
+        .set("cluster.node_id", Integer.toString(id))
+        .set("cluster.initial_cluster", members.toString())
+        .set("cluster.listen_address", addresses.get(id - 1))
+        .set("cluster.db_root_dir", data.resolve("node-" + id).toString())
+        .set("cluster.serve_clients", "true");
   }
 
   /// The client finds the leader automatically.

@@ -13,13 +13,20 @@ public enum Side {
   OURS_MEMORY,
   MICRORAFT,
   OURS_REMOTE,
+  OURS_TABLES,
   JRAFT_REMOTE,
   RATIS_REMOTE,
-  BASELINE;
+  BASELINE,
+  BASELINE_REMOTE;
 
   /// Whether the engine is this build of d-engine.
   public boolean isOurs() {
-    return this == OURS || this == OURS_MEMORY || this == OURS_REMOTE;
+    return this == OURS || this == OURS_MEMORY || this == OURS_REMOTE || this == OURS_TABLES;
+  }
+
+  /// Whether the engine is another build of d-engine.
+  public boolean isBaseline() {
+    return this == BASELINE || this == BASELINE_REMOTE;
   }
 
   /// The name in flags and tables.

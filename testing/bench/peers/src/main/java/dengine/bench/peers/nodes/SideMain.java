@@ -38,7 +38,8 @@ public final class SideMain {
       case RATIS -> new RatisNodes(data);
       case MICRORAFT -> MicroRaftNodes.inMemory();
       case MICRORAFT_SQLITE -> MicroRaftNodes.onSqlite(data);
-      case OURS_REMOTE -> new DengineRemote(data);
+      case OURS_REMOTE, BASELINE_REMOTE -> new DengineRemote(data);
+      case OURS_TABLES -> new DengineTables(data);
       case JRAFT_REMOTE -> new JRaftRemote(data);
       case RATIS_REMOTE -> new RatisRemote(data);
     };
