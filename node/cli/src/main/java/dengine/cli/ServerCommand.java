@@ -1,5 +1,6 @@
 package dengine.cli;
 
+import dengine.api.ReadPolicy;
 import dengine.cli.context.CliCommand;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
@@ -9,6 +10,7 @@ import dengine.server.config.ServerConfig;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.Security;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +31,7 @@ import picocli.CommandLine.Option;
 final class ServerCommand extends CliCommand implements Callable<Integer> {
 
   static final String STOP_WITH_PARENT = "--stop-with-parent";
+  static final String STOP_WHEN_READY = "--stop-when-ready";
 
   @Mixin ConfigOptions options = new ConfigOptions();
 
@@ -38,6 +41,12 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
       description =
           "Stop when standard input is closed, which happens when the parent process exits.")
   boolean stopWithParent;
+
+  @Option(
+      names = STOP_WHEN_READY,
+      hidden = true,
+      description = "Stop once the node has caught up, for the training of the AOT cache.")
+  boolean stopWhenReady;
 
   @Option(
       names = "--log-level",
@@ -71,7 +80,12 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
         Thread.ofPlatform().daemon().name("dengine-parent-watch").start(this::watchParent);
       }
       try {
-        server.awaitTermination();
+        if (stopWhenReady) {
+          server.engine().waitReady(Duration.ofSeconds(30));
+          server.engine().client().get("key", ReadPolicy.LINEARIZABLE);
+        } else {
+          server.awaitTermination();
+        }
       } finally {
         signals.completed(); // a signal while it closes must not hide why the node stopped
       }

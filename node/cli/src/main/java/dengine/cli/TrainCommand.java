@@ -22,9 +22,9 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
-/// The training run for the AOT cache (JEP 483, 515): the build runs it once, with three nodes and
-/// the most common commands in this process, while Java records the loaded classes and their
-/// profiles. With this cache a node starts faster and uses less CPU time to do so.
+/// The training run for the AOT cache (JEP 483, 515): the build runs it once, with three nodes,
+/// the most common commands and a restart in this process, while Java records the loaded classes
+/// and their profiles. With this cache a node starts faster and uses less CPU time to do so.
 @Command(
     name = "train",
     hidden = true,
@@ -73,9 +73,21 @@ final class TrainCommand extends CliCommand implements Callable<Integer> {
         nodes.add(StandaloneEngine.start(config));
       }
       run(members.getFirst().configFile(), members.stream().map(DevNode::address).toList());
+      restart(nodes.removeLast(), members.getLast());
     } finally {
       nodes.forEach(StandaloneEngine::close);
     }
+  }
+
+  /// Most starts are restarts, which load a snapshot and replay the log after it.
+  private void restart(StandaloneEngine node, DevNode member) {
+    try (node) {
+      node.engine().admin().createSnapshot();
+      EtcdTraining.run(member.address());
+    }
+    run(
+        List.of(
+            "server", "--config", member.configFile().toString(), ServerCommand.STOP_WHEN_READY));
   }
 
   private void run(Path configFile, List<String> addresses) {
