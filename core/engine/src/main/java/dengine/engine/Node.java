@@ -138,7 +138,7 @@ public final class Node implements AutoCloseable {
     loop.components().applier().postNextDeadline();
     stateMachine.onCorruption(loop.replicas()::corrupt);
     stateMachine.onSnapshotOutdated(loop.components().snapshots().taker()::renew);
-    loop.components().snapshots().taker().setMemoryBudget(memory);
+    loop.components().snapshots().setMemoryBudget(memory);
     life.start(loop, new PeerReceiver(new PeerCalls(this, loop), loop, quota));
   }
 

@@ -14,7 +14,8 @@ import java.time.Duration;
 /// @param transferBytesPerSecond how fast this node sends snapshots, to all peers together; at
 ///     least 64 KiB, or 0 for no limit
 /// @param pieceBytes the size of each transferred chunk; 1 byte to 1 MiB
-/// @param piecesInFlight the number of chunks that a receiver requests in advance; 1 to 64
+/// @param piecesInFlight the number of chunks that a receiver requests in advance; 1 to 64. On a
+///     link with a long round trip, it grows up to 16 times, but not beyond 64
 /// @param concurrentSends the maximum number of peers that are sent a snapshot concurrently; other
 ///     peers wait. At least 1
 /// @param pieceTimeout the idle time after which a receiver requests missing chunks again, and a

@@ -25,6 +25,7 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,7 @@ public final class KvStore implements KeyValueStore {
   private final Limits limits;
   private final ExpiryBudget budget;
   private final long seed;
+  private final AtomicLong changedKeys = new AtomicLong();
   private ChangeRecorder changes = ChangeRecorder.NOBODY;
   private volatile VersionHistory history = new VersionHistory(VersionHistory.Bounds.NONE);
   private volatile MemoryBudget memory = MemoryBudget.wholeHeap();
@@ -112,6 +114,12 @@ public final class KvStore implements KeyValueStore {
     Footprint data = now.footprint();
     sizeHistory(data.liveBytes() + data.indexBytes());
     now.apply(batch, changes, history, memory);
+    changedKeys.addAndGet(now.lastChangedKeys());
+  }
+
+  @Override
+  public long changedKeys() {
+    return changedKeys.get();
   }
 
   private void sizeHistory(long dataBytes) {

@@ -222,7 +222,8 @@ final class LeaderLogic {
   }
 
   long nextDeadline(Role.Leader leader) {
-    long due = Math.min(leader.heartbeatDue, Math.min(leader.commitNoticeDue, leader.askOthersDue));
+    long due =
+        Math.min(leader.heartbeatDue, Math.min(leader.commitNoticeDue, readIndex.due(leader)));
     return leader
         .transfer
         .map(t -> Math.min(due, t.deadline()))

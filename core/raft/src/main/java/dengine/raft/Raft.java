@@ -355,12 +355,19 @@ public final class Raft {
       int unwritten,
       int held) {}
 
+  /// Whether a read starts its round without waiting for the open ones.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings("InvalidBlockTag")
+  public boolean overlapsReads() {
+    return state.role() instanceof Role.Leader leader && leader.pacer.isSlow();
+  }
+
   /// The core's current memory use and pending work.
   public Load load() {
     return new Load(
-        state.role() instanceof Role.Leader leader
-            ? leader.readsWaiting.size() + leader.readsInRound.size()
-            : 0,
+        state.role() instanceof Role.Leader leader ? leader.pendingReads : 0,
         state.unappliedBytes(),
         applyQueue.outstandingBytes(),
         state.log().tailBytes(),

@@ -5,9 +5,10 @@ import java.util.List;
 /// Linearizable reads that write nothing to the log: ReadIndex rounds and the leader's lease
 /// (thesis §6.4).
 ///
-/// One round of heartbeats confirms the leadership for all reads that wait. Reads that arrive
-/// during a round wait for the next one, which starts as soon as this one is confirmed. A round
-/// number is never used twice, and a response counts only for its own term (rule R2).
+/// One round of heartbeats confirms the leadership for all reads that wait. A read only ever
+/// joins a round that starts after it has arrived. That is when the open one is confirmed, or
+/// earlier if the [RoundPacer] permits it. A round number is never used twice, and a response
+/// confirms its own round and earlier ones, only in its own term (rule R2).
 ///
 /// Rounds in quick succession ask only the majority that responded first. That halves the messages,
 /// and changes nothing about what confirms a round.
@@ -15,6 +16,9 @@ final class ReadIndex {
 
   /// The other voters are asked after this fraction of the heartbeat interval.
   private static final int PATIENCE_FRACTION = 20;
+
+  /// @param index the commit index at its start
+  record Round(long number, long index, long startedAt, List<Ticket> reads) {}
 
   private final RaftState state;
   private final Replication replication;
@@ -30,29 +34,33 @@ final class ReadIndex {
     } else if (leader.transfer.isPresent()) {
       reject(tickets, new Refusal.Transferring(leader.transfer.get().to()));
     } else {
-      int pending = leader.readsWaiting.size() + leader.readsInRound.size();
-      int capacity = state.options().maxPendingReads() - pending;
+      int capacity = state.options().maxPendingReads() - leader.pendingReads;
       int taken = Math.clamp(capacity, 0, tickets.size());
       leader.readsWaiting.addAll(tickets.subList(0, taken));
+      leader.pendingReads += taken;
       reject(tickets.subList(taken, tickets.size()), new Refusal.Overloaded("maxPendingReads"));
       startRound(leader);
     }
   }
 
-  /// Starts the next round if reads wait and no round is in flight. Not before an entry of the
-  /// current term is committed: until then this leader may not know the latest commit index (rule
-  /// R1).
+  /// Starts the next round if reads wait and it is due. Not before an entry of the current term is
+  /// committed: until then this leader may not know the latest commit index (rule R1).
   void startRound(Role.Leader leader) {
-    boolean idle = leader.readsInRound.isEmpty() && !leader.readsWaiting.isEmpty();
-    if (!idle || state.commit() < leader.firstOfTerm) {
+    leader.nextRoundDue = Long.MAX_VALUE;
+    if (leader.readsWaiting.isEmpty() || state.commit() < leader.firstOfTerm) {
       return;
     }
-    leader.readsInRound.addAll(leader.readsWaiting);
+    long delay = leader.pacer.delay(leader.openRounds.size(), state.now());
+    if (delay > 0) {
+      leader.nextRoundDue = delay == Long.MAX_VALUE ? delay : state.now() + delay;
+      return;
+    }
+    leader.pacer.started(state.now());
+    leader.openRounds.add(
+        new Round(++leader.round, state.commit(), state.now(), List.copyOf(leader.readsWaiting)));
     leader.readsWaiting.clear();
-    leader.round++;
-    leader.roundIndex = state.commit();
     // Once for each heartbeat all compete again, so that a nearer peer gets its place back.
-    boolean all = state.now() >= leader.askAllFrom;
+    boolean all = state.now() >= leader.askAllFrom || leader.pacer.isSlow();
     if (all) {
       leader.askAllFrom = state.now() + state.options().heartbeatInterval().toNanos();
     }
@@ -68,8 +76,16 @@ final class ReadIndex {
     concludeRound(leader);
   }
 
-  /// Asks the voters that were spared, if the round is late.
+  /// When [#onTick] has work.
+  long due(Role.Leader leader) {
+    return Math.min(leader.askOthersDue, leader.nextRoundDue);
+  }
+
+  /// Starts a round that is due, and asks the voters that were spared if a round is late.
   void onTick(Role.Leader leader) {
+    if (state.now() >= leader.nextRoundDue) {
+      startRound(leader);
+    }
     if (state.now() >= leader.askOthersDue) {
       leader.askOthersDue = Long.MAX_VALUE;
       for (Progress peer : leader.peers.values()) {
@@ -80,17 +96,23 @@ final class ReadIndex {
     }
   }
 
-  /// Serves the reads of the current round if a majority has confirmed it.
+  /// Serves the reads of the rounds that a majority has confirmed.
   void concludeRound(Role.Leader leader) {
-    if (leader.readsInRound.isEmpty() || confirmedRound(leader) < leader.round) {
+    long confirmed = leader.openRounds.isEmpty() ? 0 : confirmedRound(leader);
+    Round round = null;
+    while (!leader.openRounds.isEmpty() && leader.openRounds.getFirst().number <= confirmed) {
+      round = leader.openRounds.removeFirst();
+      leader.pendingReads -= round.reads.size();
+      state.emit(new Effect.ServeReads(round.reads, round.index));
+    }
+    if (round == null) {
       return;
     }
-    state.emit(new Effect.ServeReads(List.copyOf(leader.readsInRound), leader.roundIndex));
-    leader.readsInRound.clear();
+    leader.pacer.ended(state.now() - round.startedAt);
     leader.askOthersDue = Long.MAX_VALUE;
     leader.quickest.clear();
     for (Progress peer : leader.peers.values()) {
-      if (peer.round() >= leader.round && state.membership().isVoter(peer.peer())) {
+      if (peer.round() >= round.number && state.membership().isVoter(peer.peer())) {
         leader.quickest.add(peer);
       }
     }
@@ -116,9 +138,10 @@ final class ReadIndex {
   }
 
   void rejectAll(Role.Leader leader, Refusal reason) {
-    reject(leader.readsInRound, reason);
+    leader.openRounds.forEach(round -> reject(round.reads, reason));
     reject(leader.readsWaiting, reason);
-    leader.readsInRound.clear();
+    leader.openRounds.clear();
+    leader.pendingReads = 0;
     leader.readsWaiting.clear();
   }
 

@@ -1,5 +1,6 @@
 package dengine.raft;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -80,12 +81,17 @@ sealed interface Role {
 
     final DeferredRenewals renewals = new DeferredRenewals();
     final List<Ticket> readsWaiting = new ArrayList<>();
-    final List<Ticket> readsInRound = new ArrayList<>();
+    final ArrayDeque<ReadIndex.Round> openRounds = new ArrayDeque<>();
+    final RoundPacer pacer = new RoundPacer();
 
-    /// Number of the current ReadIndex round, and the commit index at its start.
+    /// The reads that wait for a round or are in one.
+    int pendingReads;
+
+    /// Number of the newest ReadIndex round.
     long round;
 
-    long roundIndex;
+    /// When the waiting reads get a round that overlaps the open ones.
+    long nextRoundDue = Long.MAX_VALUE;
 
     /// The peers that sufficed to confirm the last round, and are asked first for the next.
     final List<Progress> quickest = new ArrayList<>();

@@ -61,6 +61,26 @@ final class ReadIndexTest {
   }
 
   @Test
+  @DisplayName("R2: slow rounds overlap, and each read waits for one that started after it")
+  void slowRoundsOverlap() {
+    Scenario s = Scenario.of(3).elects(1).beats(1);
+    int rounds = 12;
+    for (int i = 0; i < rounds; i++) {
+      s.reads(1, "before").losesAll().passes(Duration.ofMillis(16));
+      s.arrives(2, 1, new Message.HeartbeatAck(1, 1, i + 1, s.now()));
+    }
+    s.looksAtClock(1).reads(1, "r1").effects();
+
+    assertThat(asked(s.reads(1, "r2").effects())).isEmpty();
+    assertThat(s.raft(1).nextDeadline()).isEqualTo(s.now() + 1_000_000);
+    assertThat(asked(s.timesOut(1).effects())).containsExactly(2, 3);
+    s.arrives(2, 1, new Message.HeartbeatAck(1, 1, rounds + 1, s.now()));
+    assertThat(s.effects()).anyMatch(e -> serves(e, "r1")).noneMatch(e -> serves(e, "r2"));
+    s.arrives(3, 1, new Message.HeartbeatAck(1, 1, rounds + 2, s.now()));
+    assertThat(s.effects()).anyMatch(e -> serves(e, "r2"));
+  }
+
+  @Test
   void theNextRoundAsksThePeerThatWasFirstAndTheOtherOnlyIfThatIsLate() {
     Scenario s = Scenario.of(3).elects(1).beats(1).reads(1, "r1");
     s.delivers(1, 3).delivers(3, 1).deliversAll().effects();

@@ -1,5 +1,6 @@
 package dengine.embedded;
 
+import dengine.api.Bytes;
 import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
@@ -56,21 +57,29 @@ record RunningService<S, E>(
   /// @param ticket null for a caller in this process
   CompletableFuture<Outcome> submit(
       Object command, CallerTable.@Nullable Ticket ticket, Duration deadline) {
+    return submit(command, ServiceEntry.Call.NONE, ticket, deadline);
+  }
+
+  private CompletableFuture<Outcome> submit(
+      Object command, Bytes received, CallerTable.@Nullable Ticket ticket, Duration deadline) {
     try {
       types.requireCommand(Objects.requireNonNull(command, "command"));
     } catch (InvalidRequestException unknown) {
       return CompletableFuture.failedFuture(unknown);
     }
-    return activity.statsOf(command).track(System.nanoTime(), send(command, ticket, deadline));
+    return activity
+        .statsOf(command)
+        .track(System.nanoTime(), send(command, received, ticket, deadline));
   }
 
   private CompletableFuture<Outcome> send(
-      Object command, CallerTable.@Nullable Ticket ticket, Duration deadline) {
+      Object command, Bytes received, CallerTable.@Nullable Ticket ticket, Duration deadline) {
     try {
       activity.requireSpace(command);
       OptionalLong time = worker.timeOfDay();
       return time.isPresent()
-          ? replica.submitAsync(new ServiceEntry.Call(time.getAsLong(), ticket, command), deadline)
+          ? replica.submitAsync(
+              new ServiceEntry.Call(time.getAsLong(), ticket, command, received), deadline)
           : submitWhenTimeIsKnown(command, ticket, deadline);
     } catch (RejectedException rejected) {
       return CompletableFuture.failedFuture(rejected);
@@ -113,7 +122,7 @@ record RunningService<S, E>(
       Sender sender,
       Duration deadline) {
     return sender.key().isEmpty()
-        ? submit(command, ticket, deadline)
+        ? submit(command, Bytes.wrap(json), ticket, deadline)
         : CompletableFuture.failedFuture(
             new InvalidRequestException("only a service with tables supports idempotency keys"));
   }

@@ -646,7 +646,11 @@ public final class EventLoop implements EventQueue {
   private void scheduleNextTurn(long now) {
     long due = Math.min(raft.nextDeadline(), Math.min(calls.sweepDue(), replicas.nextDeadline()));
     due = Math.min(due, admission.nextDeadline(now));
-    boolean readsWait = stopped == null && crowd >= MANY_CALLS && raft.load().pendingReads() > 0;
+    boolean readsWait =
+        stopped == null
+            && crowd >= MANY_CALLS
+            && raft.load().pendingReads() > 0
+            && !raft.overlapsReads();
     if (readsWait) {
       due = Math.min(due, now + MAX_READ_DEFERRAL_NANOS);
     }

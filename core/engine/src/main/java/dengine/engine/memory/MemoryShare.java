@@ -69,6 +69,10 @@ public enum MemoryShare {
   /// share only lowers the default of `raft.backpressure.max_tail_size`, which is 8 MiB.
   LOG_TAIL(1, 64, 1 << 20),
 
+  /// The chunks in flight when a snapshot is received over a link with a long round trip. The share
+  /// only lowers the limit of 64 chunks, and not below `SnapshotOptions.piecesInFlight`.
+  SNAPSHOT_WINDOW(1, 32),
+
   /// Large range reads that run concurrently. This is a count, not bytes: one per GiB. Further
   /// reads are queued.
   LARGE_RANGE_READS(1, 1 << 30, 1),

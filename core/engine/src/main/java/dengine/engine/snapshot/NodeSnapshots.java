@@ -10,6 +10,7 @@ import dengine.engine.event.EventQueue;
 import dengine.engine.log.LogWriter;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StateMachine;
@@ -74,6 +75,12 @@ public final class NodeSnapshots {
 
   public SnapshotTransfers transfers() {
     return transfers;
+  }
+
+  /// Called before the start.
+  public void setMemoryBudget(MemoryBudget memory) {
+    taker.setMemoryBudget(memory);
+    transfers.setMemoryBudget(memory);
   }
 
   /// Starts the workers. A view is written only after the log entries it covers are synced:

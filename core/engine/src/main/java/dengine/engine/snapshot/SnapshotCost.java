@@ -20,6 +20,11 @@ record SnapshotCost(long rewrittenBytes, boolean isNative) {
   /// A native snapshot costs only a flush, so the log can be released in smaller steps.
   private static final long NATIVE_THRESHOLD_BYTES = 64L << 20;
 
+  private static final long MIN_CHANGED_KEYS = 400_000;
+
+  /// About the size of a small key in a snapshot.
+  private static final long BYTES_PER_KEY = 64;
+
   private static final long MIN_RETAINED_BYTES = 16L << 20;
 
   static SnapshotCost of(SnapshotStore store, Snapshot snapshot) {
@@ -41,8 +46,7 @@ record SnapshotCost(long rewrittenBytes, boolean isNative) {
   /// @param maxEntries the maximum number of entries for which there is memory
   SnapshotPolicy adapt(SnapshotPolicy configured, long bytesPerEntry, long maxEntries) {
     SnapshotPolicy standard = SnapshotOptions.DEFAULT.policy();
-    if (configured.maxEntries() != standard.maxEntries()
-        || configured.maxBytes() != standard.maxBytes()) {
+    if (!hasDefaultThresholds(configured)) {
       return configured;
     }
     long age = configured.maxAgeNanos();
@@ -54,6 +58,20 @@ record SnapshotCost(long rewrittenBytes, boolean isNative) {
         age == Long.MAX_VALUE
             ? SnapshotPolicy.onDemand()
             : new SnapshotPolicy.Age(Duration.ofNanos(age)));
+  }
+
+  /// Transactions can change millions of keys in a short log, and a replay takes time for each key.
+  /// Returns the number of changes after which a snapshot is due.
+  long maxChangedKeys(SnapshotPolicy configured) {
+    return hasDefaultThresholds(configured)
+        ? Math.max(MIN_CHANGED_KEYS, rewrittenBytes / BYTES_PER_KEY)
+        : Long.MAX_VALUE / 2;
+  }
+
+  private static boolean hasDefaultThresholds(SnapshotPolicy configured) {
+    SnapshotPolicy standard = SnapshotOptions.DEFAULT.policy();
+    return configured.maxEntries() == standard.maxEntries()
+        && configured.maxBytes() == standard.maxBytes();
   }
 
   /// Replaying the log takes several times as long as copying a native snapshot of the same size.

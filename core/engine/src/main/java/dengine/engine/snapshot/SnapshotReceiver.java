@@ -1,6 +1,8 @@
 package dengine.engine.snapshot;
 
 import dengine.engine.NodeStatus;
+import dengine.engine.memory.MemoryShare;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
@@ -71,6 +73,7 @@ final class SnapshotReceiver {
   }
 
   private volatile int lastSender;
+  private volatile long windowBytes;
   private volatile ObjLongConsumer<Integer> beforeDurable = (sender, index) -> {};
   private volatile Consumer<Effect.FetchSnapshot> onNoSpace = unused -> {};
 
@@ -236,7 +239,9 @@ final class SnapshotReceiver {
             file.received(),
             offer.bytes(),
             node.options().pieceBytes(),
-            node.options().piecesInFlight());
+            new WindowSize(
+                node.options().piecesInFlight(), windowBytes / node.options().pieceBytes()),
+            node.clock()::nanoTime);
     long patience = node.options().pieceTimeout().toNanos();
     Incoming begun =
         new Incoming(file, window, fetch.from(), offer, node.clock().nanoTime(), patience);
@@ -296,6 +301,10 @@ final class SnapshotReceiver {
     log(Logger.Level.INFO, "snapshot-fetched", transfer.from, transfer.offer, "complete");
     lastSender = transfer.from;
     node.loop().post(new Event.SnapshotFetched(whole.point()), false);
+  }
+
+  void setMemoryBudget(MemoryBudget memory) {
+    windowBytes = MemoryShare.SNAPSHOT_WINDOW.of(memory);
   }
 
   void beforeDurable(ObjLongConsumer<Integer> listener) {

@@ -400,10 +400,6 @@ final class SnapshotSender {
   /// replace it.
   private static final class OutgoingSnapshot {
 
-    /// The maximum number of waiting requests; further ones are dropped. A peer requests only a few
-    /// chunks at a time.
-    private static final int MAX_ASKS = 64;
-
     private final Snapshot snapshot;
     private final SnapshotStore.Reading file;
     private final ArrayDeque<Message.Transfer.Ask> asks = new ArrayDeque<>();
@@ -498,7 +494,7 @@ final class SnapshotSender {
       asked = true;
       boolean sensible = ask.offset() >= 0 && ask.offset() < snapshot.bytes() && ask.length() > 0;
       if (sensible
-          && asks.size() < MAX_ASKS
+          && asks.size() < WindowSize.MAX_CHUNKS
           && asks.stream().noneMatch(waiting -> waiting.offset() == ask.offset())) {
         asks.add(ask);
       }

@@ -82,10 +82,11 @@ public final class SnapshotTaker implements Applier.Progress {
   private final ConcurrentLinkedQueue<Applier.ViewResult> viewResults =
       new ConcurrentLinkedQueue<>();
 
-  /// The applier wakes the worker when it reaches this index or this number of bytes.
+  /// The applier wakes the worker when it reaches this index, or this number of bytes or keys.
   private volatile long wakeAtIndex = Long.MAX_VALUE;
 
   private volatile long wakeAtBytes = Long.MAX_VALUE;
+  private volatile long wakeAtKeys = Long.MAX_VALUE;
   private volatile long appliedIndex;
   private volatile long appliedBytes;
 
@@ -123,6 +124,10 @@ public final class SnapshotTaker implements Applier.Progress {
   private volatile long lastIndex;
   private volatile long lastBytes;
   private long lastAt;
+  private long lastKeys;
+
+  /// The changed keys when the current view was requested.
+  private long viewedKeys;
 
   private volatile SnapshotCost cost = SnapshotCost.UNKNOWN;
   private volatile SnapshotPolicy policy;
@@ -140,7 +145,7 @@ public final class SnapshotTaker implements Applier.Progress {
   }
 
   /// Called before the start.
-  public void setMemoryBudget(MemoryBudget memory) {
+  void setMemoryBudget(MemoryBudget memory) {
     maxEntries = MemoryShare.ENTRIES_BETWEEN_SNAPSHOTS.of(memory);
   }
 
@@ -223,7 +228,9 @@ public final class SnapshotTaker implements Applier.Progress {
   public void applied(long index, long bytes) {
     appliedIndex = index;
     appliedBytes = bytes;
-    if (index >= wakeAtIndex || bytes >= wakeAtBytes) {
+    if (index >= wakeAtIndex
+        || bytes >= wakeAtBytes
+        || node.machine().changedKeys() >= wakeAtKeys) {
       worker.wake();
     }
   }
@@ -437,6 +444,7 @@ public final class SnapshotTaker implements Applier.Progress {
   private long waitForTurn(long now) {
     wakeAtIndex = Long.MAX_VALUE;
     wakeAtBytes = Long.MAX_VALUE;
+    wakeAtKeys = Long.MAX_VALUE;
     if (turn.compareAndSet(SnapshotTurn.NONE, SnapshotTurn.WAITING)) {
       node.loop().post(new Event.Tick(), false);
     }
@@ -457,6 +465,7 @@ public final class SnapshotTaker implements Applier.Progress {
         .ifPresent(
             newest -> {
               adaptPolicy(newest, TYPICAL_ENTRY_BYTES);
+              viewedKeys = node.machine().changedKeys();
               remember(newest.point().position().index(), appliedBytes);
             });
   }
@@ -479,6 +488,7 @@ public final class SnapshotTaker implements Applier.Progress {
   private void remember(long index, long bytes) {
     lastIndex = index;
     lastBytes = bytes;
+    lastKeys = viewedKeys;
     lastAt = node.clock().nanoTime();
   }
 
@@ -489,7 +499,12 @@ public final class SnapshotTaker implements Applier.Progress {
     boolean idle =
         usesClusterTime && bytes == entries * NOOP_BYTES && deadlineReachedAfter < lastIndex;
     return policy.isDue(entries, bytes, idle ? 0 : now - lastAt)
+        || (entries > 0 && node.machine().changedKeys() >= keysDue())
         || node.unreadable().containsNewest(appliedIndex);
+  }
+
+  private long keysDue() {
+    return lastKeys + cost.maxChangedKeys(node.options().policy());
   }
 
   /// Sets the thresholds at which the applier wakes this worker, **before** reading how far the
@@ -499,21 +514,25 @@ public final class SnapshotTaker implements Applier.Progress {
     if (unsupported || !backoff.isOver(now)) {
       wakeAtIndex = Long.MAX_VALUE;
       wakeAtBytes = Long.MAX_VALUE;
+      wakeAtKeys = Long.MAX_VALUE;
       return unsupported ? Long.MAX_VALUE : backoff.until(now);
     }
 
     long age = policy.maxAgeNanos();
     boolean aged = age != Long.MAX_VALUE && now - lastAt >= age;
     wakeAtIndex = lastIndex + (aged ? 1 : Math.min(policy.maxEntries(), Long.MAX_VALUE / 2));
+    wakeAtKeys = keysDue();
     wakeAtBytes = lastBytes + Math.min(policy.maxBytes(), Long.MAX_VALUE / 2);
     return age == Long.MAX_VALUE || aged ? Long.MAX_VALUE : lastAt + age;
   }
 
   private void requestView() {
     viewRequested = true;
+    viewedKeys = node.machine().changedKeys();
     setTurn(SnapshotTurn.SAVING);
     wakeAtIndex = Long.MAX_VALUE;
     wakeAtBytes = Long.MAX_VALUE;
+    wakeAtKeys = Long.MAX_VALUE;
     for (CompletableFuture<Snapshot> next = requests.poll(); next != null; next = requests.poll()) {
       waitingRequests.decrementAndGet();
       inProgress.add(next);

@@ -3,6 +3,7 @@ package dengine.engine.snapshot;
 import dengine.engine.NodeStatus;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
+import dengine.engine.spi.MemoryBudget;
 import dengine.raft.Effect;
 import dengine.raft.Message;
 import java.util.ArrayList;
@@ -80,6 +81,11 @@ public final class SnapshotTransfers {
   /// Receives a snapshot from a peer. Called by the event loop only.
   public void fetch(Effect.FetchSnapshot effect) {
     submit(() -> receiver.fetch(effect));
+  }
+
+  /// Called before the start.
+  void setMemoryBudget(MemoryBudget memory) {
+    receiver.setMemoryBudget(memory);
   }
 
   /// Queues a peer's message about a transfer. Any thread.

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The sliding window of a receiver: which chunks of a file to request next, which are requested,
@@ -15,11 +16,12 @@ final class TransferWindow {
   /// A chunk to request.
   record ChunkRequest(long offset, int length) {}
 
-  private record Requested(int length, long number) {}
+  private record Requested(int length, long number, long at, int window) {}
 
   private final long end;
   private final int chunkBytes;
-  private final int maxChunks;
+  private final WindowSize size;
+  private final LongSupplier nanoTime;
   private final TreeMap<Long, Requested> requested = new TreeMap<>();
   private final TreeMap<Long, byte[]> outOfOrder = new TreeMap<>();
   private final List<ChunkRequest> repeated = new ArrayList<>();
@@ -28,25 +30,29 @@ final class TransferWindow {
 
   /// @param from bytes that are received already
   /// @param end length of the file
-  TransferWindow(long from, long end, int chunkBytes, int maxChunks) {
+  TransferWindow(long from, long end, int chunkBytes, WindowSize size, LongSupplier nanoTime) {
     this.next = from;
     this.end = end;
     this.chunkBytes = chunkBytes;
-    this.maxChunks = maxChunks;
+    this.size = size;
+    this.nanoTime = nanoTime;
   }
 
   /// The chunks to request now, lost ones first.
   List<ChunkRequest> nextRequests() {
     List<ChunkRequest> requests = new ArrayList<>(repeated);
     repeated.clear();
-    while (next < end && requested.size() + outOfOrder.size() + requests.size() < maxChunks) {
+    while (next < end && requested.size() + outOfOrder.size() + requests.size() < size.chunks()) {
       int length = (int) Math.min(chunkBytes, end - next);
       requests.add(new ChunkRequest(next, length));
       next += length;
     }
+    long now = nanoTime.getAsLong();
     requests.forEach(
         chunkRequest ->
-            requested.put(chunkRequest.offset, new Requested(chunkRequest.length, ++number)));
+            requested.put(
+                chunkRequest.offset,
+                new Requested(chunkRequest.length, ++number, now, size.chunks())));
     return requests;
   }
 
@@ -60,6 +66,7 @@ final class TransferWindow {
     }
     requested.remove(offset);
     outOfOrder.put(offset, bytes);
+    size.arrived(nanoTime.getAsLong() - request.at, request.window);
     if (bytes.length < request.length) { // the sender sends smaller chunks than requested
       repeated.add(new ChunkRequest(offset + bytes.length, request.length - bytes.length));
     }
@@ -93,6 +100,7 @@ final class TransferWindow {
       }
     }
     for (long offset : lost) {
+      size.reset();
       repeated.add(
           new ChunkRequest(offset, Objects.requireNonNull(requested.remove(offset)).length));
     }

@@ -127,6 +127,13 @@ public interface StateMachine extends AutoCloseable {
     return 0;
   }
 
+  /// How many keys or similar items all commands have changed so far. Override this if one command
+  /// can change many, so that a snapshot is due before a replay would take long. Called after every
+  /// batch, and on any thread; must be cheap.
+  default long changedKeys() {
+    return 0;
+  }
+
   /// Captures a point-in-time view of the state for a snapshot, between two batches. Later batches
   /// must not change the view. Called on the apply thread, so it must return within milliseconds,
   /// unless the machine [pauses for snapshots][#pausesForSnapshot]. Slow work belongs in

@@ -10,7 +10,7 @@ final class TransferWindowTest {
 
   @Test
   void aFewChunksAreRequestedAndTheNextOnlyAsChunksAreWritten() {
-    TransferWindow window = new TransferWindow(5, 30, 10, 2);
+    TransferWindow window = new TransferWindow(5, 30, 10, new WindowSize(2, 0), () -> 0);
 
     assertThat(window.nextRequests())
         .containsExactly(new ChunkRequest(5, 10), new ChunkRequest(15, 10));
@@ -24,7 +24,7 @@ final class TransferWindowTest {
 
   @Test
   void anOvertakenChunkCountsAsLostAndIsRequestedAgain() {
-    TransferWindow window = new TransferWindow(0, 100, 10, 3);
+    TransferWindow window = new TransferWindow(0, 100, 10, new WindowSize(3, 0), () -> 0);
     window.nextRequests();
 
     window.arrived(20, new byte[10]);
@@ -36,7 +36,7 @@ final class TransferWindowTest {
 
   @Test
   void aRepeatedRequestIsNotOvertakenByAnEarlierOne() {
-    TransferWindow window = new TransferWindow(0, 100, 10, 3);
+    TransferWindow window = new TransferWindow(0, 100, 10, new WindowSize(3, 0), () -> 0);
     window.nextRequests();
     window.arrived(10, new byte[10]);
     assertThat(window.nextRequests()).containsExactly(new ChunkRequest(0, 10));
@@ -48,7 +48,7 @@ final class TransferWindowTest {
 
   @Test
   void theRestOfAShorterChunkIsRequested() {
-    TransferWindow window = new TransferWindow(0, 10, 10, 3);
+    TransferWindow window = new TransferWindow(0, 10, 10, new WindowSize(3, 0), () -> 0);
     window.nextRequests();
 
     window.arrived(0, new byte[4]);
@@ -58,7 +58,7 @@ final class TransferWindowTest {
 
   @Test
   void anUnrequestedChunkIsIgnored() {
-    TransferWindow window = new TransferWindow(0, 20, 10, 1);
+    TransferWindow window = new TransferWindow(0, 20, 10, new WindowSize(1, 0), () -> 0);
     window.nextRequests();
 
     assertThat(window.arrived(10, new byte[10])).isFalse();

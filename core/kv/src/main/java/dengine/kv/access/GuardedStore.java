@@ -284,6 +284,11 @@ public final class GuardedStore implements KeyValueStore {
 
   /// Passes the command on with its caller, because removing that would copy every write.
   @Override
+  public long changedKeys() {
+    return inner.changedKeys();
+  }
+
+  @Override
   public long bytesWritten(byte[] command) {
     return inner.bytesWritten(command);
   }

@@ -95,6 +95,11 @@ public final class MvccState {
     writer.collectGarbage(now.revision(), batch.size(), pins);
   }
 
+  /// How many keys the last batch has written or removed. For the writer thread.
+  public int lastChangedKeys() {
+    return writer.changedKeys();
+  }
+
   /// Fills the empty state from a snapshot. For the writer thread, before anything is applied.
   ///
   /// @param term of the last entry; 0 if it is not known

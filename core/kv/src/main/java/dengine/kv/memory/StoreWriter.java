@@ -70,6 +70,9 @@ final class StoreWriter implements CommandInterpreter.Records {
   /// Keys that the current batch removed.
   private int removed;
 
+  /// Keys that it wrote.
+  private int stored;
+
   /// The slot of a deleted key, and the revision of the deletion.
   private record Tombstone(int slot, long mod) {}
 
@@ -98,9 +101,14 @@ final class StoreWriter implements CommandInterpreter.Records {
 
     written = 0;
     removed = 0;
+    stored = 0;
     interpreter.apply(batch, changes, history, memory);
     int last = batch.size() - 1;
     return publish(batch.index(last), batch.time(last));
+  }
+
+  int changedKeys() {
+    return stored + removed;
   }
 
   /// Fills the empty store with the records of a snapshot.
@@ -261,6 +269,7 @@ final class StoreWriter implements CommandInterpreter.Records {
   private void write(
       EncodedCommand command, int slot, long mod, long previous, long create, long version) {
     written += records.write(command, slot, false, mod, previous, create, version);
+    stored++;
     // From the command, not from the copy: a recount then also detects a faulty copy.
     sum.add(sum.hash(command, create, mod, version));
     contentBytes += command.keyLength + command.valueLength;

@@ -158,6 +158,31 @@ enum InjectedBug {
     }
   },
 
+  /// R2: while rounds overlap, a response also serves the reads that arrived after its round began.
+  READS_JOIN_AN_OPEN_ROUND {
+    @Override
+    boolean isFoundByPromises() {
+      return true;
+    }
+
+    @Override
+    Message sent(SimulatedHost host, int to, Message message) {
+      if (message instanceof Message.Heartbeat heartbeat) {
+        host.newestRound = heartbeat.round();
+      }
+      return message;
+    }
+
+    @Override
+    List<Message> received(SimulatedHost host, int from, Message message) {
+      return message
+                  instanceof Message.HeartbeatAck(long t, long session, long unusedRound, long at)
+              && host.node().raft().overlapsReads()
+          ? List.of(new Message.HeartbeatAck(t, session, host.newestRound, at))
+          : List.of(message);
+    }
+  },
+
   /// R3: a read does not wait until the state machine has come to its index.
   READS_BEFORE_APPLYING {
     @Override
@@ -353,7 +378,8 @@ enum InjectedBug {
     return false;
   }
 
-  /// Whether only the comparison of promises with the disk can reveal this bug.
+  /// Whether only the comparison of promises with the disk, or the [RoundChecker], can reveal this
+  /// bug.
   boolean isFoundByPromises() {
     return false;
   }

@@ -33,7 +33,7 @@ final class InjectedBugTest {
           InjectedBug.THE_OLD_HALF_ELECTS_ALONE,
           47,
           InjectedBug.A_LOST_DISK_IS_NOT_NOTICED,
-          477,
+          855,
           InjectedBug.RECOGNISES_TOO_EARLY,
           19);
 

@@ -33,6 +33,7 @@ final class SimulatedHost {
   private final InjectedBug bug;
   private final Coverage coverage;
   private final SnapshotTraffic snapshots;
+  private final RoundChecker rounds = new RoundChecker();
   private final Map<Long, Position> accepted = new TreeMap<>();
 
   /// Events that arrived during a pause, or after it before the process has caught up.
@@ -40,6 +41,9 @@ final class SimulatedHost {
 
   /// Whether the state machine reports a deadline after each batch.
   boolean tellsWhatIsDue;
+
+  /// The ReadIndex round of the last heartbeat, for an [InjectedBug].
+  long newestRound;
 
   private Runnable whenCandidate = () -> {};
   private Knobs knobs;
@@ -208,6 +212,9 @@ final class SimulatedHost {
   private void tell(Event event) {
     coverage.before(node.raft());
     List<Effect> effects = node.on(clock(), event);
+    if (bug == InjectedBug.NONE || bug.isFoundByPromises()) {
+      rounds.see(node, clock(), event, effects);
+    }
     coverage.after(node.raft(), event);
     if (TRACE) {
       System.out.println(Transcript.line(schedule.now(), node.id(), event));
@@ -259,8 +266,12 @@ final class SimulatedHost {
                           read.reader(),
                           read.from(),
                           node.disk().read(read.from(), read.upTo(), read.maxBytes()))));
-      case Effect.ServeReads(List<Ticket> tickets, long index) ->
-          tickets.forEach(ticket -> serve(new Waiting(ticket, index)));
+      case Effect.ServeReads(List<Ticket> tickets, long index) -> {
+        if (node.raft().overlapsReads() && node.raft().load().pendingReads() > 0) {
+          coverage.count("overlapping read round");
+        }
+        tickets.forEach(ticket -> serve(new Waiting(ticket, index)));
+      }
       case Effect.Accept(Ticket ticket, Position position) -> {
         if (ticket instanceof SimulatedClients.Write) {
           accepted.put(position.index(), position);

@@ -36,6 +36,7 @@ final class SimulationTest {
     "joint configuration taken back",
     "lease read",
     "linearizable read",
+    "overlapping read round",
     "outdated",
     "leader removed itself",
     "pause",

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /// The format of a [ServiceEntry].
 public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry>, DescribedCodec {
@@ -31,6 +32,16 @@ public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry>, 
     return offsetOfJson(bytes, from);
   }
 
+  @Override
+  public boolean hasDecoded(Object command, byte[] encoded) {
+    if (!(command instanceof ServiceEntry.Call call)) {
+      return false;
+    }
+    byte[] received = call.received().unsafeArray();
+    return Arrays.equals(
+        received, 0, received.length, encoded, offsetOfJson(encoded, 0), encoded.length);
+  }
+
   /// See [DescribedCodec#jsonOffset].
   public static int offsetOfJson(byte[] bytes, int from) {
     int kind = from < bytes.length ? bytes[from] : 0;
@@ -41,7 +52,7 @@ public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry>, 
   @Override
   public byte[] encode(ServiceEntry entry) throws IOException {
     return switch (entry) {
-      case ServiceEntry.Call(long wall, var ticket, Object command) ->
+      case ServiceEntry.Call(long wall, var ticket, Object command, var unusedReceived) ->
           ticket == null
               ? bytes(LOCAL_CALL, commands.encode(command), wall)
               : bytes(

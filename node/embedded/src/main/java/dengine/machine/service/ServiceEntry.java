@@ -1,5 +1,6 @@
 package dengine.machine.service;
 
+import dengine.api.Bytes;
 import dengine.engine.Node;
 import dengine.machine.session.CallerTable;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +13,16 @@ public sealed interface ServiceEntry {
   ///
   /// @param wallMillis the clock of the node that submitted it
   /// @param ticket null for a command that was submitted in the node's own process
-  record Call(long wallMillis, CallerTable.@Nullable Ticket ticket, Object command)
-      implements ServiceEntry {}
+  ///
+  /// @param received the JSON that the command was just decoded from; empty if there is none
+  record Call(long wallMillis, CallerTable.@Nullable Ticket ticket, Object command, Bytes received)
+      implements ServiceEntry {
+    public static final Bytes NONE = Bytes.wrap(new byte[0]);
+
+    public Call(long wallMillis, CallerTable.@Nullable Ticket ticket, Object command) {
+      this(wallMillis, ticket, command, NONE);
+    }
+  }
 
   /// Sets the time of day: `3 wallMillis:8`.
   record Stamp(long wallMillis) implements ServiceEntry {}

@@ -239,6 +239,11 @@ public final class DeduplicatingMachine implements StateMachine, ApplicationCode
   }
 
   @Override
+  public long changedKeys() {
+    return inner.changedKeys();
+  }
+
+  @Override
   public long bytesWritten(byte[] command) {
     return Envelope.isIn(command) ? inner.bytesWritten(Envelope.payload(command)) : 0;
   }

@@ -12,6 +12,7 @@ import dengine.engine.spi.StorageEngine;
 import dengine.machine.Codec;
 import dengine.machine.CommandFailedException;
 import dengine.machine.SimpleStateMachine;
+import dengine.machine.definition.DescribedCodec;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -140,7 +141,9 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
     try {
       byte[] bytes = Objects.requireNonNull(codec.encode(command), "the codec returned null");
       step = "decoded again";
-      var unused = decode(bytes);
+      if (!(codec instanceof DescribedCodec described && described.hasDecoded(command, bytes))) {
+        var unused = decode(bytes);
+      }
       return bytes;
     } catch (Throwable failure) {
       throw invalid(command, step, failure);

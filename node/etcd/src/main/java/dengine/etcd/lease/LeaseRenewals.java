@@ -10,6 +10,7 @@ import dengine.api.RateLimitedException;
 import dengine.engine.spi.Execution;
 import dengine.grpc.call.WireError;
 import dengine.kv.access.Caller;
+import dengine.raft.RoundPacer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +25,7 @@ import java.util.stream.Collectors;
 
 /// Batches the lease renewals that arrive while others are in flight, so that hundreds of thousands
 /// of leases need only a few log entries per second. Each user's renewals form one request,
-/// because the store checks that user's permissions. Thread-safe.
+/// because the store checks that user's permissions. Batches overlap if they are slow. Thread-safe.
 ///
 /// Renewing twice does no harm, so a renewal is retried after a lost leader or an overload.
 final class LeaseRenewals {
@@ -48,7 +49,9 @@ final class LeaseRenewals {
 
   // Guarded by `this`.
   private List<Waiting> waiting = new ArrayList<>();
-  private boolean busy;
+  private final RoundPacer pacer = new RoundPacer();
+  private int open;
+  private boolean isScheduled;
 
   LeaseRenewals(BiFunction<Caller, LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine) {
     this(engine, System::nanoTime);
@@ -78,11 +81,14 @@ final class LeaseRenewals {
 
   private void next() {
     List<Waiting> batch;
+    long start;
     synchronized (this) {
-      if (busy || waiting.isEmpty()) {
+      start = nanoTime.getAsLong();
+      if (waiting.isEmpty() || !mayStart(start)) {
         return;
       }
-      busy = true;
+      open++;
+      pacer.started(start);
       int size = Math.min(waiting.size(), LeaseRequest.MOST_RENEWED);
       batch = List.copyOf(waiting.subList(0, size));
       waiting = new ArrayList<>(waiting.subList(size, waiting.size()));
@@ -97,7 +103,8 @@ final class LeaseRenewals {
             .whenComplete(
                 (done, failure) -> {
                   synchronized (this) {
-                    busy = false;
+                    open--;
+                    pacer.ended(nanoTime.getAsLong() - start);
                     if (waiting.isEmpty()) {
                       return;
                     }
@@ -110,6 +117,23 @@ final class LeaseRenewals {
                   }
                 });
     returned.set(true);
+  }
+
+  /// Otherwise [#next] runs again when a batch may start.
+  private synchronized boolean mayStart(long now) {
+    long delay = pacer.delay(open, now);
+    if (delay > 0 && delay != Long.MAX_VALUE && !isScheduled) {
+      isScheduled = true;
+      CompletableFuture.delayedExecutor(delay, TimeUnit.NANOSECONDS, Execution.THREADS::execute)
+          .execute(
+              () -> {
+                synchronized (this) {
+                  isScheduled = false;
+                }
+                next();
+              });
+    }
+    return delay == 0;
   }
 
   /// Sends the renewals of one user, and completes when that request has ended.

@@ -10,6 +10,7 @@ import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
 import dengine.kv.access.Caller;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -54,6 +55,29 @@ final class LeaseRenewalsTest {
     var unused = self.get().renew(Caller.NOBODY, 1);
 
     assertThat(rounds.await(25, TimeUnit.SECONDS)).isTrue();
+  }
+
+  @Test
+  void onlySlowBatchesOverlap() throws Exception {
+    var renewed = List.of(new LeaseStatus(1, Duration.ZERO, Duration.ZERO, List.of()));
+    List<CompletableFuture<Long>> all = new ArrayList<>();
+    all.add(renewals.renew(Caller.NOBODY, 1));
+    for (int i = 0; i < 4; i++) {
+      all.add(renewals.renew(Caller.NOBODY, 1));
+      var attempt = attempts.take();
+      assertThat(attempts).isEmpty();
+      now.addAndGet(40_000_000);
+      attempt.complete(renewed);
+    }
+    var open = attempts.take();
+
+    now.addAndGet(1_000_000);
+    all.add(renewals.renew(Caller.NOBODY, 1));
+
+    attempts.remove().complete(renewed);
+    assertThat(all.getLast()).isDone();
+    open.complete(renewed);
+    assertThat(all).allMatch(CompletableFuture::isDone);
   }
 
   @Test

@@ -116,6 +116,11 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   }
 
   @Override
+  public long changedKeys() {
+    return machine.changedKeys();
+  }
+
+  @Override
   public long bytesWritten(byte[] command) {
     return machine.bytesWritten(withoutSerial(command));
   }

@@ -1,6 +1,5 @@
 package dengine.testkit.simulation;
 
-
 import dengine.engine.Node;
 import dengine.engine.NodeBuilder;
 import dengine.engine.NodeOptions;

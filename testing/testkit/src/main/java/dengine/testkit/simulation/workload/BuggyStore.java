@@ -307,6 +307,11 @@ final class BuggyStore implements KeyValueStore {
   }
 
   @Override
+  public long changedKeys() {
+    return honest.changedKeys();
+  }
+
+  @Override
   public long bytesWritten(byte[] command) {
     return honest.bytesWritten(command);
   }
