@@ -6,4 +6,5 @@ module dengine.raft {
   requires static org.jspecify;
 
   exports dengine.raft;
+  exports dengine.raft.pacing;
 }

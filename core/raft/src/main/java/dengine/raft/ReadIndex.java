@@ -7,8 +7,8 @@ import java.util.List;
 ///
 /// One round of heartbeats confirms the leadership for all reads that wait. A read only ever
 /// joins a round that starts after it has arrived. That is when the open one is confirmed, or
-/// earlier if the [RoundPacer] permits it. A round number is never used twice, and a response
-/// confirms its own round and earlier ones, only in its own term (rule R2).
+/// earlier if the [dengine.raft.pacing.RoundPacer] permits it. A round number is never used twice,
+/// and a response confirms its own round and earlier ones, only in its own term (rule R2).
 ///
 /// Rounds in quick succession ask only the majority that responded first. That halves the messages,
 /// and changes nothing about what confirms a round.

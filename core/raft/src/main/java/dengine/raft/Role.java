@@ -1,5 +1,6 @@
 package dengine.raft;
 
+import dengine.raft.pacing.RoundPacer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

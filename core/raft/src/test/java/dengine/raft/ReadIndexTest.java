@@ -76,7 +76,7 @@ final class ReadIndexTest {
     assertThat(asked(s.timesOut(1).effects())).containsExactly(2, 3);
     s.arrives(2, 1, new Message.HeartbeatAck(1, 1, rounds + 1, s.now()));
     assertThat(s.effects()).anyMatch(e -> serves(e, "r1")).noneMatch(e -> serves(e, "r2"));
-    s.arrives(3, 1, new Message.HeartbeatAck(1, 1, rounds + 2, s.now()));
+    s.arrives(2, 1, new Message.HeartbeatAck(1, 1, rounds + 2, s.now()));
     assertThat(s.effects()).anyMatch(e -> serves(e, "r2"));
   }
 

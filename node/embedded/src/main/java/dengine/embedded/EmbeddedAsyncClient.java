@@ -25,6 +25,7 @@ import dengine.api.WriteNumber;
 import dengine.api.expiry.Expiry;
 import dengine.api.scope.RecipeScope;
 import dengine.kv.request.Delivery;
+import dengine.kv.request.Futures;
 import dengine.kv.request.Request;
 import dengine.kv.request.RequestContext;
 import dengine.kv.request.RequestService;

@@ -7,6 +7,7 @@ import dengine.api.service.Query;
 import dengine.api.service.ServiceClient;
 import dengine.api.service.Subscription;
 import dengine.kv.request.Delivery;
+import dengine.kv.request.Futures;
 import dengine.machine.service.LocalResults;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.Sender;

@@ -6,9 +6,9 @@ import dengine.engine.Node;
 import dengine.engine.spi.Clock;
 import dengine.grpc.call.WireError;
 import dengine.grpc.service.RemoteService.Events;
+import dengine.grpc.service.RemoteService.Source;
 import dengine.machine.service.EventCursor;
 import dengine.machine.service.ServiceWorker;
-import dengine.proto.v1.EventSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +53,7 @@ final class EventFetches {
   /// Waits for the events after a position.
   ///
   /// @throws DEngineException if the position is invalid, or too many subscribers are waiting
-  CompletableFuture<Events> start(long after, EventSource source, Duration wait) {
+  CompletableFuture<Events> start(long after, Source source, Duration wait) {
     if (!slots.tryAcquire()) {
       throw new RateLimitedException(
           "this node has reached its limit of " + limit + " subscribers; use another node",
@@ -64,7 +64,7 @@ final class EventFetches {
     try {
       fetch.read(
           worker.subscribe(
-              after, new EventCursor.Source(source.getNodeId(), source.getAppliedIndex()), fetch));
+              after, new EventCursor.Source(source.node(), source.appliedIndex()), fetch));
     } catch (DEngineException invalid) {
       fetch.page.completeExceptionally(invalid);
     }
@@ -108,11 +108,11 @@ final class EventFetches {
     final CompletableFuture<Events> page = new CompletableFuture<>();
     final long after;
     final long due;
-    final EventSource source;
+    final Source source;
     private final List<byte[]> events = new ArrayList<>();
     private long bytes;
 
-    Fetch(long after, EventSource source, long due) {
+    Fetch(long after, Source source, long due) {
       this.source = source;
       this.after = after;
       this.due = due;
@@ -156,10 +156,7 @@ final class EventFetches {
   }
 
   /// The source of a position that this node hands out now.
-  EventSource here() {
-    return EventSource.newBuilder()
-        .setNodeId(node.id())
-        .setAppliedIndex(node.appliedIndex())
-        .build();
+  Source here() {
+    return new Source(node.id(), node.appliedIndex());
   }
 }

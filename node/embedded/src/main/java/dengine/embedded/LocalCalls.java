@@ -3,6 +3,7 @@ package dengine.embedded;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.service.Event;
+import dengine.kv.request.Futures;
 import dengine.machine.Codec;
 import dengine.machine.service.EventCursor;
 import dengine.machine.service.ServiceTypes;

@@ -7,6 +7,7 @@ import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeException;
 import dengine.engine.ReplicaStatus.State;
+import dengine.kv.request.Futures;
 import dengine.kv.request.RequestContext;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -12,11 +12,12 @@ import dengine.engine.spi.Execution;
 import dengine.grpc.service.RemoteService;
 import dengine.grpc.service.ServiceInspector;
 import dengine.json.TypeGraph;
+import dengine.kv.request.Futures;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.Sender;
 import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.session.CallerTable;
-import dengine.proto.v1.EventSource;
+import dengine.operations.tools.Inspector;
 import dengine.raft.Ticket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -261,7 +262,7 @@ final class RemoteCallers implements RemoteService {
 
   @Override
   public CompletableFuture<Events> events(
-      OptionalLong after, EventSource source, Duration wait, Duration deadline) {
+      OptionalLong after, Source source, Duration wait, Duration deadline) {
     try {
       requireEvents();
       if (after.isPresent()) {
@@ -272,7 +273,7 @@ final class RemoteCallers implements RemoteService {
       return CompletableFuture.failedFuture(rejected);
     }
     CompletableFuture<Events> result = new CompletableFuture<>();
-    EventSource here = fetches.here();
+    Source here = fetches.here();
     Futures.map(service.lastEvent(deadline), result, last -> new Events(last, List.of(), here));
     return result;
   }

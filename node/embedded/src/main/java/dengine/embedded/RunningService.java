@@ -5,6 +5,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
 import dengine.engine.spi.Clock;
+import dengine.kv.request.Futures;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.Page;
 import dengine.machine.service.PendingTimer;
@@ -98,8 +99,8 @@ record RunningService<S, E>(
                 Duration.ofNanos(Math.max(1, due - clock.nanoTime()))));
   }
 
-  /// Sets the replicated time of day to that of the clocks, and returns it.
-  CompletableFuture<Long> resetTimeOfDay(Duration deadline) {
+  @Override
+  public CompletableFuture<Long> resetTimeOfDay(Duration deadline) {
     long due = replica.node().clock().nanoTime() + Replica.checked(deadline).toNanos();
     // After a read, this node knows the cluster's version.
     return Futures.then(

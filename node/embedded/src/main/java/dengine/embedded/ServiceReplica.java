@@ -13,6 +13,7 @@ import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
 import dengine.grpc.service.RemoteService;
+import dengine.kv.request.Futures;
 import dengine.machine.Service;
 import dengine.machine.service.EventCursor;
 import dengine.machine.service.LocalResults;

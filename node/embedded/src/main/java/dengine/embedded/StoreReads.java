@@ -15,6 +15,7 @@ import dengine.kv.Limits;
 import dengine.kv.access.Caller;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.request.Delivery;
+import dengine.kv.request.Futures;
 import dengine.kv.request.Request;
 import dengine.kv.request.RequestContext;
 import java.time.Duration;

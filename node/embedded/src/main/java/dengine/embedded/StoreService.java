@@ -1,6 +1,6 @@
 package dengine.embedded;
 
-import static dengine.embedded.Futures.then;
+import static dengine.kv.request.Futures.then;
 
 import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
@@ -15,6 +15,7 @@ import dengine.api.TransactionResult;
 import dengine.engine.Node;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.request.Delivery;
+import dengine.kv.request.Futures;
 import dengine.kv.request.Request;
 import dengine.kv.request.RequestContext;
 import dengine.kv.request.RequestService;

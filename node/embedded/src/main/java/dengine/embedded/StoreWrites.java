@@ -25,6 +25,7 @@ import dengine.kv.command.TransactionCodec;
 import dengine.kv.command.WriteId;
 import dengine.kv.dedup.EvictedResult;
 import dengine.kv.request.Delivery;
+import dengine.kv.request.Futures;
 import dengine.kv.request.Request;
 import dengine.kv.request.RequestContext;
 import dengine.raft.Refusal;

@@ -28,8 +28,8 @@ enum Module {
   MACHINE(ENGINE, RAFT, API, JSON),
   // The runtime of transactional services, in the artifact of EMBEDDED too.
   TABLES(MACHINE, ENGINE, RAFT, API, KV, JSON),
-  // Ports, probes, the console and backups, in the artifact of EMBEDDED too.
-  OPERATIONS(CONFIG, GRPC, ENGINE, RAFT, API, KV, PROTO, STORAGE, TLS),
+  // Ports, probes, the console, backups and tools for services, in the artifact of EMBEDDED too.
+  OPERATIONS(TABLES, MACHINE, JSON, CONFIG, GRPC, ENGINE, RAFT, API, KV, PROTO, STORAGE, TLS),
   EMBEDDED(OPERATIONS, TABLES, MACHINE, CONFIG, ENGINE, RAFT, API, KV, STORAGE, GRPC, JSON, TLS),
   ETCD(EMBEDDED, GRPC, ENGINE, RAFT, API, KV, PROTO, NET),
   CLIENT(API, PROTO, JSON, TLS, NET),

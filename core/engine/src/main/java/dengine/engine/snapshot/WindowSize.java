@@ -33,8 +33,9 @@ final class WindowSize {
   void arrived(long nanos, int window) {
     quickest = Math.min(quickest, nanos);
     long permitted = quickest + Math.max(MIN_QUEUE_NANOS, quickest / 2);
-    // That many chunks would have taken the permitted time.
-    long next = nanos <= permitted ? chunks + 1 : Math.min(chunks, window * permitted / nanos);
+    boolean hasRoom = nanos <= (quickest + permitted) / 2;
+    // Otherwise at most as many chunks as would have taken the permitted time.
+    long next = hasRoom ? chunks + 1 : Math.min(chunks, window * permitted / nanos);
     chunks = Math.clamp(next, min, max);
   }
 

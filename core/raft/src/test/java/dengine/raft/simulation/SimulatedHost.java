@@ -266,12 +266,7 @@ final class SimulatedHost {
                           read.reader(),
                           read.from(),
                           node.disk().read(read.from(), read.upTo(), read.maxBytes()))));
-      case Effect.ServeReads(List<Ticket> tickets, long index) -> {
-        if (node.raft().overlapsReads() && node.raft().load().pendingReads() > 0) {
-          coverage.count("overlapping read round");
-        }
-        tickets.forEach(ticket -> serve(new Waiting(ticket, index)));
-      }
+      case Effect.ServeReads(List<Ticket> tickets, long index) -> serve(tickets, index);
       case Effect.Accept(Ticket ticket, Position position) -> {
         if (ticket instanceof SimulatedClients.Write) {
           accepted.put(position.index(), position);
@@ -366,6 +361,13 @@ final class SimulatedHost {
             on(new Event.Installed(point.position().index()));
           }
         });
+  }
+
+  private void serve(List<Ticket> tickets, long index) {
+    if (node.raft().overlapsReads() && node.raft().load().pendingReads() > 0) {
+      coverage.count("overlapping read round");
+    }
+    tickets.forEach(ticket -> serve(new Waiting(ticket, index)));
   }
 
   private void serve(Waiting read) {

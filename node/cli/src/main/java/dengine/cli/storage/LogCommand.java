@@ -9,7 +9,6 @@ import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
 import dengine.cli.output.Table;
 import dengine.engine.spi.SnapshotStore;
-import dengine.json.RequestName;
 import dengine.machine.service.EntryCodec;
 import dengine.machine.session.Envelope;
 import dengine.raft.Entry;
@@ -162,8 +161,7 @@ public final class LogCommand {
       if (entry.kind() != Entry.Kind.COMMAND || !Envelope.isIn(payload)) {
         return "";
       }
-      return RequestName.of(
-          payload, Math.max(Envelope.BYTES, EntryCodec.offsetOfJson(payload, Envelope.BYTES)));
+      return EntryCodec.nameOf(payload, Envelope.BYTES);
     }
 
     private static Map<String, @Nullable Object> json(Entry entry) {

@@ -1,6 +1,7 @@
 package dengine.machine.service;
 
 import dengine.json.Json;
+import dengine.json.RequestName;
 import dengine.json.TypeGraph;
 import dengine.machine.Codec;
 import dengine.machine.definition.DescribedCodec;
@@ -40,6 +41,11 @@ public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry>, 
     byte[] received = call.received().unsafeArray();
     return Arrays.equals(
         received, 0, received.length, encoded, offsetOfJson(encoded, 0), encoded.length);
+  }
+
+  /// The name of a command in JSON, with or without a service's header; empty if it has none.
+  public static String nameOf(byte[] bytes, int from) {
+    return RequestName.of(bytes, Math.max(from, offsetOfJson(bytes, from)));
   }
 
   /// See [DescribedCodec#jsonOffset].

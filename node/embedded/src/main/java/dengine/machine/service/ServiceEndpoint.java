@@ -1,5 +1,6 @@
 package dengine.machine.service;
 
+import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
 import dengine.machine.session.CallerTable;
 import java.time.Duration;
@@ -40,6 +41,11 @@ public interface ServiceEndpoint<S, E> {
   /// Reads a page of the pending timers, as a linearizable query.
   CompletableFuture<Page<PendingTimer>> timers(
       Page.Request page, boolean onlyFailed, Duration deadline);
+
+  /// Sets the replicated time of day to that of the clocks, and returns it.
+  default CompletableFuture<Long> resetTimeOfDay(Duration deadline) {
+    throw new InvalidRequestException("a service with tables corrects its time of day by itself");
+  }
 
   /// Submits an entry about a consumer.
   CompletableFuture<Outcome> submitOwn(ServiceEntry entry, Duration deadline);

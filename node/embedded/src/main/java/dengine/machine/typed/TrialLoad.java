@@ -1,5 +1,6 @@
 package dengine.machine.typed;
 
+import dengine.engine.spi.MemoryBudget;
 import java.lang.ref.WeakReference;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -43,13 +44,14 @@ public final class TrialLoad {
   private static boolean hasRoom(long snapshotBytes) {
     Runtime runtime = Runtime.getRuntime();
     long used = runtime.totalMemory() - runtime.freeMemory();
-    return used + Math.min(used, snapshotBytes * MAX_EXPANSION) < runtime.maxMemory() / 10 * 9;
+    return used + Math.min(used, snapshotBytes * MAX_EXPANSION)
+        < MemoryBudget.wholeHeap().heapBytes() / 10 * 9;
   }
 
   /// Much of a busy heap is recent garbage. `System.gc` would pause the node for too long.
   private void awaitYoungCollection() {
     WeakReference<Object> sentinel = new WeakReference<>(new Object());
-    long rounds = Runtime.getRuntime().maxMemory() / FILLER_BYTES;
+    long rounds = MemoryBudget.wholeHeap().heapBytes() / FILLER_BYTES;
     for (long round = 0; round < rounds && !sentinel.refersTo(null); round++) {
       filler = new byte[FILLER_BYTES];
     }

@@ -8,7 +8,6 @@ import dengine.grpc.service.RemoteService;
 import dengine.grpc.service.ServiceGateway;
 import dengine.operations.http.HttpQuery;
 import dengine.operations.http.HttpReply;
-import dengine.proto.v1.EventSource;
 import dengine.proto.v1.FetchEvents;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -27,8 +26,7 @@ final class EventStream implements HttpReply.Rest {
   private final RequestPipeline pipeline;
   private final String service;
   private final Runnable onClose;
-  private long position;
-  private EventSource source = EventSource.getDefaultInstance();
+  private FetchEvents.Builder next = FetchEvents.newBuilder();
   private boolean ended;
 
   EventStream(ServiceGateway gateway, RequestPipeline pipeline, String service, Runnable onClose) {
@@ -49,8 +47,8 @@ final class EventStream implements HttpReply.Rest {
           "after, Last-Event-ID: expected the number of an event, or 0");
     }
     RemoteService.Events end = fetch(FetchEvents.newBuilder());
-    position = after.isEmpty() ? end.end() : Long.parseLong(after);
-    source = end.source();
+    long position = after.isEmpty() ? end.end() : Long.parseLong(after);
+    next = ServiceGateway.after(end).setAfter(position);
     if (position > end.end()) {
       throw new CompactedException(
           end.end(),
@@ -76,13 +74,9 @@ final class EventStream implements HttpReply.Rest {
   }
 
   private String page() {
-    RemoteService.Events page =
-        fetch(
-            FetchEvents.newBuilder()
-                .setAfter(position)
-                .setSource(source)
-                .setWaitMs(KEEPALIVE_MILLIS));
-    source = page.source();
+    RemoteService.Events page = fetch(next.setWaitMs(KEEPALIVE_MILLIS));
+    long position = page.after();
+    next = ServiceGateway.after(page);
     StringBuilder text = new StringBuilder();
     for (byte[] json : page.values()) {
       // The JSON has no line breaks.

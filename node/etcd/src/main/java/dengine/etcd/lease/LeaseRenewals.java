@@ -10,7 +10,7 @@ import dengine.api.RateLimitedException;
 import dengine.engine.spi.Execution;
 import dengine.grpc.call.WireError;
 import dengine.kv.access.Caller;
-import dengine.raft.RoundPacer;
+import dengine.raft.pacing.RoundPacer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

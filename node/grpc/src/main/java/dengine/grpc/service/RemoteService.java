@@ -4,7 +4,6 @@ import dengine.api.Leader;
 import dengine.api.Member;
 import dengine.api.ReadPolicy;
 import dengine.grpc.call.ResultSize;
-import dengine.proto.v1.EventSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -45,10 +44,13 @@ public interface RemoteService {
     }
   }
 
+  /// The node that has handed out a position in the feed, and how far it was; 0 if unknown.
+  record Source(int node, long appliedIndex) {}
+
   /// The events that follow a position, as JSON.
   ///
   /// @param source of the position after these events
-  record Events(long after, List<byte[]> values, EventSource source) implements ResultSize.Known {
+  record Events(long after, List<byte[]> values, Source source) implements ResultSize.Known {
     /// The position after these events.
     public long end() {
       return after + values.size();
@@ -105,7 +107,7 @@ public interface RemoteService {
   /// @param wait after this time, the page is empty
   /// @param deadline limits the time to find the end of the feed
   CompletableFuture<Events> events(
-      OptionalLong after, EventSource source, Duration wait, Duration deadline);
+      OptionalLong after, Source source, Duration wait, Duration deadline);
 
   /// What operators can see and do.
   ServiceInspector inspector();

@@ -13,6 +13,7 @@ import dengine.grpc.service.RemoteService.Response;
 import dengine.grpc.service.ServicePermissions.Part;
 import dengine.kv.access.Caller;
 import dengine.proto.v1.EventPage;
+import dengine.proto.v1.EventSource;
 import dengine.proto.v1.FetchEvents;
 import dengine.proto.v1.QueryRequest;
 import dengine.proto.v1.ServiceResponse;
@@ -66,6 +67,17 @@ record ServiceCalls(
   private static RemoteService.Ticket read(Ticket ticket) {
     return new RemoteService.Ticket(
         ticket.getCaller(), ticket.getNumber(), ticket.getOldestPending(), ticket.getSince());
+  }
+
+  static RemoteService.Source read(EventSource source) {
+    return new RemoteService.Source(source.getNodeId(), source.getAppliedIndex());
+  }
+
+  static EventSource write(RemoteService.Source source) {
+    return EventSource.newBuilder()
+        .setNodeId(source.node())
+        .setAppliedIndex(source.appliedIndex())
+        .build();
   }
 
   CompletableFuture<Response> query(RequestPipeline pipeline, QueryRequest request) {
@@ -129,7 +141,7 @@ record ServiceCalls(
             () ->
                 router
                     .forEvents(pipeline.caller(), request.getService())
-                    .events(after, request.getSource(), wait, pipeline.deadline()));
+                    .events(after, read(request.getSource()), wait, pipeline.deadline()));
     var unused =
         result.whenComplete(
             (page, failure) -> {
@@ -163,7 +175,7 @@ record ServiceCalls(
     EventPage.Builder page =
         EventPage.newBuilder()
             .setClusterId(clusterId)
-            .setSource(events.source())
+            .setSource(write(events.source()))
             .setClusterIdentity(clusterIdentity.getAsLong());
     long number = events.after();
     for (byte[] json : events.values()) {

@@ -85,6 +85,13 @@ public final class ServiceGateway implements AutoCloseable {
     return calls.events(pipeline, request);
   }
 
+  /// A request for the page after another one.
+  public static FetchEvents.Builder after(RemoteService.Events page) {
+    return FetchEvents.newBuilder()
+        .setAfter(page.end())
+        .setSource(ServiceCalls.write(page.source()));
+  }
+
   /// Describes the services that a caller may know about. May wait for the disk.
   public ListServicesResponse list(Caller caller) {
     ListServicesResponse.Builder response = ListServicesResponse.newBuilder();

@@ -80,7 +80,8 @@ final class ServiceRpcs extends ServiceImplBase {
     PageStream stream =
         new PageStream(Calls.serverSide(caller), pipelines.forCall(), request.getService());
     if (request.hasAfter() && request.getAfter() >= 0) {
-      stream.send(new Events(request.getAfter(), List.of(), request.getSource()), null);
+      stream.send(
+          new Events(request.getAfter(), List.of(), ServiceCalls.read(request.getSource())), null);
     } else {
       FetchEvents.Builder first = FetchEvents.newBuilder();
       stream.fetch(request.hasAfter() ? first.setAfter(request.getAfter()) : first);
@@ -127,7 +128,7 @@ final class ServiceRpcs extends ServiceImplBase {
       }
       call.onNext(calls.write(page));
       position = page.end();
-      source = page.source();
+      source = ServiceCalls.write(page.source());
       fetching = false;
       if (!call.isReady()) {
         countUnread(page.bytes());

@@ -1,7 +1,6 @@
-package dengine.embedded;
+package dengine.kv.request;
 
 import dengine.engine.Node;
-import dengine.kv.request.Delivery;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -9,7 +8,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Passes outcomes from one future to another. A dependent future would wrap the failure.
-final class Futures {
+public final class Futures {
 
   private Futures() {}
 
@@ -23,7 +22,7 @@ final class Futures {
   }
 
   /// Continues with the next step if the first one succeeds.
-  static <T, R> CompletableFuture<R> then(
+  public static <T, R> CompletableFuture<R> then(
       CompletableFuture<T> first, Function<T, CompletableFuture<R>> next) {
     CompletableFuture<R> result = new CompletableFuture<>();
     var unused =
@@ -39,7 +38,7 @@ final class Futures {
   }
 
   /// Like `thenApply`.
-  static <T, R extends @Nullable Object> CompletableFuture<R> map(
+  public static <T, R extends @Nullable Object> CompletableFuture<R> map(
       CompletableFuture<T> from, Function<T, R> convert) {
     CompletableFuture<R> result = new CompletableFuture<>();
     map(from, result, convert);
@@ -47,7 +46,7 @@ final class Futures {
   }
 
   /// Like `thenApply`, into a future that exists already.
-  static <T, R extends @Nullable Object> void map(
+  public static <T, R extends @Nullable Object> void map(
       CompletableFuture<T> from, CompletableFuture<R> to, Function<T, R> convert) {
     var unused =
         from.whenComplete(
@@ -64,7 +63,7 @@ final class Futures {
   }
 
   /// Keeps the caller's callbacks off the event loop and the state machine.
-  static <T> CompletableFuture<T> deliver(
+  public static <T> CompletableFuture<T> deliver(
       CompletableFuture<T> result, Node node, Delivery delivery) {
     if (delivery == Delivery.DIRECT || result.isDone()) {
       return result;
@@ -78,7 +77,7 @@ final class Futures {
   }
 
   /// Returns the result of a completed future, or throws its failure unwrapped.
-  static <T> T resultOf(CompletableFuture<T> done) {
+  public static <T> T resultOf(CompletableFuture<T> done) {
     Throwable failure = done.isCompletedExceptionally() ? done.exceptionNow() : null;
     return switch (failure) {
       case RuntimeException unchecked -> throw unchecked;
@@ -88,7 +87,7 @@ final class Futures {
   }
 
   /// Starts a call, and completes the future with its outcome.
-  static <T> void pass(CompletableFuture<T> future, Supplier<CompletableFuture<T>> call) {
+  public static <T> void pass(CompletableFuture<T> future, Supplier<CompletableFuture<T>> call) {
     try {
       var unused = call.get().whenComplete((value, failure) -> complete(future, value, failure));
     } catch (RuntimeException | Error failure) {

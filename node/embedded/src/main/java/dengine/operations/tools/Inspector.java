@@ -1,9 +1,10 @@
-package dengine.embedded;
+package dengine.operations.tools;
 
 import com.google.protobuf.ByteString;
 import dengine.api.InvalidRequestException;
 import dengine.grpc.service.ServiceInspector;
 import dengine.json.TypeGraph;
+import dengine.kv.request.Futures;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.Page;
 import dengine.machine.service.PendingTimer;
@@ -31,7 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /// Shows a service of either kind to operators, and carries out their interventions.
-record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspector {
+public record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspector {
   private static final System.Logger LOG = System.getLogger(FailureLog.class.getName());
   private static final int DEFAULT_LIMIT = 100;
 
@@ -183,7 +184,7 @@ record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspector {
           case RETRY_TIMER -> tables(dropped).decideTimer(request.getRetryTimer(), true, deadline);
           case CANCEL_TIMER ->
               tables(dropped).decideTimer(request.getCancelTimer(), false, deadline);
-          case RESET_TIME -> resetTime(deadline);
+          case RESET_TIME -> service.resetTimeOfDay(deadline);
           case ACTION_NOT_SET -> throw new InvalidRequestException("the request names no action");
         };
     return Futures.map(
@@ -228,12 +229,5 @@ record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspector {
           var move = new ServiceEntry.MoveConsumer(skip.getConsumer(), skip.getEvent());
           return service.submitOwn(move, deadline);
         });
-  }
-
-  private CompletableFuture<Long> resetTime(Duration deadline) {
-    if (service instanceof RunningService<?, ?> plain) {
-      return plain.resetTimeOfDay(deadline);
-    }
-    throw new InvalidRequestException("a service with tables corrects its time of day by itself");
   }
 }

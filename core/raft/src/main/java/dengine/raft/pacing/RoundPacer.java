@@ -1,15 +1,9 @@
-package dengine.raft;
-
-import org.jetbrains.annotations.ApiStatus;
+package dengine.raft.pacing;
 
 /// Decides when a round trip for a batch of requests may start while earlier ones are still open.
 ///
 /// Quick rounds run one at a time, which keeps their batches large. If rounds are slow, as between
 /// zones, a request would then wait for up to two of them, so they overlap. Not thread-safe.
-///
-/// @hidden
-@ApiStatus.Internal
-@SuppressWarnings("InvalidBlockTag")
 public final class RoundPacer {
   private static final long SLOW_NANOS = 8_000_000;
 
