@@ -359,7 +359,7 @@ public final class Raft {
   ///
   /// @hidden
   @ApiStatus.Internal
-  @SuppressWarnings("InvalidBlockTag")
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
   public boolean overlapsReads() {
     return state.role() instanceof Role.Leader leader && leader.pacer.isSlow();
   }

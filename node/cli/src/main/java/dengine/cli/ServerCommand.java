@@ -1,6 +1,5 @@
 package dengine.cli;
 
-import dengine.api.ReadPolicy;
 import dengine.cli.context.CliCommand;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
@@ -82,7 +81,6 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
       try {
         if (stopWhenReady) {
           server.engine().waitReady(Duration.ofSeconds(30));
-          server.engine().client().get("key", ReadPolicy.LINEARIZABLE);
         } else {
           server.awaitTermination();
         }

@@ -12,7 +12,6 @@ import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Saves, restores and hashes the whole state of a service: a record, or a class with fields.
@@ -25,11 +24,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param <S> the type of the state
 public final class JsonState<S> {
+  /// A collection that an initializer has put into a field, or its comparator.
+  private record Initial(int field, WeakReference<@Nullable Object> part) {}
+
   private final Supplier<S> factory;
   private final ObjectShape shape;
 
   /// The collections that initializers have created, which therefore need no further checks.
-  private final Queue<WeakReference<Object>> initial = new ConcurrentLinkedQueue<>();
+  private final Queue<Initial> initial = new ConcurrentLinkedQueue<>();
 
   /// Calls the factory once, to learn the class of the state and of its collections.
   ///
@@ -43,33 +45,48 @@ public final class JsonState<S> {
   /// Creates an initial state.
   public S create() {
     S state = Objects.requireNonNull(factory.get(), "the factory returned null");
-    initial.removeIf(container -> container.refersTo(null));
+    initial.removeIf(known -> known.part.refersTo(null));
     try {
-      Stream.of(shape.fieldsOf(state))
-          .filter(Containers::canRefill)
-          .flatMap(container -> Stream.of(container, Containers.comparator(container)))
-          .filter(Objects::nonNull)
-          .forEach(part -> initial.add(new WeakReference<>(part)));
+      @Nullable Object[] fields = shape.fieldsOf(state);
+      for (int i = 0; i < fields.length; i++) {
+        Object container = fields[i];
+        if (container != null && Containers.canRefill(container)) {
+          initial.add(new Initial(i, new WeakReference<>(container)));
+          initial.add(new Initial(i, new WeakReference<>(Containers.comparator(container))));
+        }
+      }
     } catch (JsonException failure) {
       throw new IllegalArgumentException(failure.getMessage(), failure);
     }
     return state;
   }
 
-  private void prepare(Visit visit, boolean isCopy) {
+  private void prepare(Visit visit, S state, boolean isCopy) {
     visit.isCopy = isCopy;
-    visit.isInitial = container -> isInitial(container) || hasInitialComparator(container);
+    visit.isInitial = container -> isInitial(container, state);
   }
 
-  private boolean isInitial(Object part) {
-    return initial.stream().anyMatch(known -> known.refersTo(part));
-  }
-
-  /// Only one that belongs to this state counts, because a constant can be tested directly.
-  private boolean hasInitialComparator(Object container) {
+  /// Whether it was created by an initializer, or has the comparator that its field began with.
+  @SuppressWarnings("ReferenceEquality")
+  private boolean isInitial(Object container, S state) {
     Object comparator = Containers.comparator(container);
-    return comparator != null
-        && initial.stream().filter(it -> it.refersTo(comparator)).count() == 1;
+    for (Initial known : initial) {
+      if (known.part.refersTo(container)
+          || (comparator != null
+              && known.part.refersTo(comparator)
+              && field(state, known.field) == container)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private @Nullable Object field(S state, int index) {
+    try {
+      return shape.fieldsOf(state)[index];
+    } catch (JsonException unreadable) {
+      return null; // whoever visits the state reports that
+    }
   }
 
   /// Writes the state. Does not close the stream.
@@ -85,7 +102,7 @@ public final class JsonState<S> {
   private void write(S state, boolean isCopy, OutputStream out) throws IOException {
     try {
       JsonOutput json = new JsonOutput(Dialect.STATE, out);
-      prepare(json.visit, isCopy);
+      prepare(json.visit, state, isCopy);
       shape.write(state, json);
       json.drain();
     } catch (RuntimeException failure) {
@@ -127,7 +144,7 @@ public final class JsonState<S> {
   public OptionalLong digest(S state, int maxValues) throws IOException {
     try {
       Digest digest = new Digest(Dialect.STATE, maxValues);
-      prepare(digest.visit, false);
+      prepare(digest.visit, state, false);
       return digest.finish(shape.digest(state, digest));
     } catch (RuntimeException failure) {
       throw new JsonException("cannot compute the digest of the state: " + failure, failure);
@@ -139,7 +156,7 @@ public final class JsonState<S> {
   public Map<String, Long> hashFields(S state, boolean isCopy) throws IOException {
     try {
       Digest digest = new Digest(Dialect.STATE, Long.MAX_VALUE);
-      prepare(digest.visit, isCopy);
+      prepare(digest.visit, state, isCopy);
       Map<String, Long> hashes = new LinkedHashMap<>();
       @Nullable Object[] values = shape.values(state, digest.visit);
       for (ObjectShape.Member member : shape.members()) {

@@ -3,6 +3,7 @@ package dengine.json;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -94,8 +95,9 @@ final class Refills {
           && refilled.view() != null
           && !refilled.view().equals(RefilledShape.View.of(values[i], values, visit))) {
         throw new JsonException(
-                "it would be restored as a view of %s, which it no longer is; make both final"
-                    .formatted(members.get(refilled.view().field()).name()))
+                "it would be restored as a view of %s, which it no longer is; initialize it"
+                    + " with a copy, or make both final"
+                        .formatted(members.get(refilled.view().field()).name()))
             .in(members.get(i).location());
       }
     }
@@ -149,14 +151,28 @@ final class Refills {
           && shape.view() != null
           && !Modifier.isFinal(fields.get(i).getModifiers())) {
         Object copy = shape.copyOf(contents);
-        copies[i] = hash(member, copy) == hash(member, filled[i]) ? copies[i] : copy;
+        copies[i] =
+            hash(shape, copy) == hash(shape, Objects.requireNonNull(filled[i])) ? copies[i] : copy;
       }
     }
     return copies;
   }
 
-  private static long hash(ObjectShape.Member member, @Nullable Object value) throws JsonException {
-    return new Digest(Dialect.STATE, Long.MAX_VALUE).field(member, value);
+  /// The order of a map's values may be arbitrary.
+  private static long hash(RefilledShape shape, Object value) throws JsonException {
+    Digest digest = new Digest(Dialect.STATE, Long.MAX_VALUE);
+    if (Objects.requireNonNull(shape.view()).part() != RefilledShape.View.Part.VALUES) {
+      return shape.digest(value, digest);
+    }
+    long sum = 0;
+    for (Object element : (Collection<?>) value) {
+      sum +=
+          shape
+              .initial()
+              .digestUnchecked(
+                  Collections.singletonList(element), new Digest(Dialect.STATE, Long.MAX_VALUE));
+    }
+    return sum;
   }
 
   /// A comparator may look up other fields, as for a queue of IDs that is sorted by what a map says

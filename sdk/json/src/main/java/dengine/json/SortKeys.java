@@ -34,7 +34,9 @@ final class SortKeys extends ObjectOutputStream {
       for (int i = 0; i < Math.min(these.size(), those.size()); i++) {
         Object first = these.get(i);
         Object second = those.get(i);
+        // A function that captures something may look up keys in its own state.
         if (first.getClass() != second.getClass()
+            && second.getClass().getDeclaredFields().length == 0
             && elements.stream().anyMatch(it -> !Objects.equals(key(first, it), key(second, it)))) {
           return true;
         }

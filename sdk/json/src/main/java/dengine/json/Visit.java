@@ -1,7 +1,6 @@
 package dengine.json;
 
 import java.util.IdentityHashMap;
-import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,10 +16,10 @@ final class Visit {
   private static final Earlier EXCLUSIVE = new Earlier(new Object(), 0, 0);
 
   private final int maxDepth;
-  private @Nullable Map<Object, Earlier> seen;
+  private @Nullable IdentityHashMap<Object, Earlier> seen;
 
   /// The collections behind unmodifiable wrappers, to which nothing else may refer.
-  private @Nullable Map<Object, Object> viewed;
+  private @Nullable IdentityHashMap<Object, Object> viewed;
 
   private @Nullable Wrappers wrappers;
 

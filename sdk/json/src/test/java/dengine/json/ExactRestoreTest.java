@@ -181,6 +181,7 @@ final class ExactRestoreTest {
     final Map<String, Integer> score = new HashMap<>();
     final List<String> names = new ArrayList<>();
     List<String> shown = Collections.unmodifiableList(names);
+    TreeSet<String> shortlist = new TreeSet<>();
     TreeSet<Integer> ties = new TreeSet<>((one, other) -> one < other ? -1 : 1);
     TreeSet<String> rank =
         new TreeSet<>(
@@ -205,6 +206,30 @@ final class ExactRestoreTest {
     assertThat(board.shown).containsExactly("ann");
     assertThat(List.copyOf(board.rank)).containsExactly("bob", "ann");
     assertThat(board.ties).hasSize(2);
+  }
+
+  static final class Jobs {
+    final Map<String, String> byId = new HashMap<>();
+    Collection<String> active = byId.values();
+  }
+
+  @Test
+  void aStoredFieldThatNoLongerShowedAllValuesKeepsItsContents() throws IOException {
+    String all = "{\"byId\":{\"a\":\"x\",\"b\":\"y\"},\"active\":";
+    Jobs view = read(Jobs::new, all + "[\"y\",\"x\"]}");
+    view.byId.put("c", "z");
+
+    assertThat(view.active).hasSize(3);
+    assertThat(read(Jobs::new, all + "[\"y\"]}").active).containsExactly("y");
+  }
+
+  @Test
+  void theComparatorOfAnotherFieldIsRejected() {
+    JsonState<Board> json = new JsonState<>(Board::new);
+    Board board = json.create();
+    board.shortlist = new TreeSet<>(board.rank);
+
+    assertThatThrownBy(() -> saved(json, board)).hasMessageContaining("Board.shortlist");
   }
 
   static final class People {

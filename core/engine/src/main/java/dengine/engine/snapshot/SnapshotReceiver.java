@@ -30,6 +30,9 @@ final class SnapshotReceiver {
   /// How the reason begins with which it rejects one that fails verification.
   static final String CORRUPT = "corrupt: ";
 
+  /// Half of what a sender queues for one peer.
+  private static final long MAX_WINDOW_BYTES = 16L << 20;
+
   private final SnapshotContext node;
   private final Transport transport;
   private @Nullable Incoming incoming;
@@ -304,7 +307,7 @@ final class SnapshotReceiver {
   }
 
   void setMemoryBudget(MemoryBudget memory) {
-    windowBytes = MemoryShare.SNAPSHOT_WINDOW.of(memory);
+    windowBytes = Math.min(MemoryShare.SNAPSHOT_WINDOW.of(memory), MAX_WINDOW_BYTES);
   }
 
   void beforeDurable(ObjLongConsumer<Integer> listener) {

@@ -42,5 +42,6 @@ final class WindowSize {
   /// Chunks were lost, or the sender has changed.
   void reset() {
     chunks = min;
+    quickest = Long.MAX_VALUE;
   }
 }

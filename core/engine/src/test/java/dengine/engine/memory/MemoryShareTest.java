@@ -47,6 +47,7 @@ final class MemoryShareTest {
       case UNAPPLIED_ENTRIES -> Math.max(4 * MIB, total / 32);
       case WATCH_HISTORY, VERSION_HISTORY -> Math.max(MIB, total / 32);
       case LOG_TAIL -> Math.max(MIB, total / 64);
+      case SNAPSHOT_WINDOW -> total / 32; // also newer
       case LARGE_RANGE_READS -> Math.max(1, total >> 30);
       case ENTRIES_BETWEEN_SNAPSHOTS -> Math.max(1_000_000, total / 512); // also newer
       case ARRIVING_REQUESTS -> total / 4;
