@@ -361,7 +361,7 @@ public final class Raft {
   @ApiStatus.Internal
   @SuppressWarnings({"exports", "InvalidBlockTag"})
   public boolean overlapsReads() {
-    return state.role() instanceof Role.Leader leader && leader.pacer.isSlow();
+    return readIndex.overlapsRounds();
   }
 
   /// The core's current memory use and pending work.

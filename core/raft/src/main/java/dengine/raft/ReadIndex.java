@@ -1,5 +1,6 @@
 package dengine.raft;
 
+import dengine.raft.pacing.RoundPacer;
 import java.util.List;
 
 /// Linearizable reads that write nothing to the log: ReadIndex rounds and the leader's lease
@@ -7,7 +8,7 @@ import java.util.List;
 ///
 /// One round of heartbeats confirms the leadership for all reads that wait. A read only ever
 /// joins a round that starts after it has arrived. That is when the open one is confirmed, or
-/// earlier if the [dengine.raft.pacing.RoundPacer] permits it. A round number is never used twice,
+/// earlier if the [RoundPacer] permits it. A round number is never used twice,
 /// and a response confirms its own round and earlier ones, only in its own term (rule R2).
 ///
 /// Rounds in quick succession ask only the majority that responded first. That halves the messages,
@@ -22,6 +23,9 @@ final class ReadIndex {
 
   private final RaftState state;
   private final Replication replication;
+
+  /// Outlasts a term, as the distance between the nodes does.
+  private final RoundPacer pacer = new RoundPacer();
 
   ReadIndex(RaftState state, Replication replication) {
     this.state = state;
@@ -50,17 +54,17 @@ final class ReadIndex {
     if (leader.readsWaiting.isEmpty() || state.commit() < leader.firstOfTerm) {
       return;
     }
-    long delay = leader.pacer.delay(leader.openRounds.size(), state.now());
+    long delay = pacer.delay(leader.openRounds.size(), state.now());
     if (delay > 0) {
       leader.nextRoundDue = delay == Long.MAX_VALUE ? delay : state.now() + delay;
       return;
     }
-    leader.pacer.started(state.now());
+    pacer.started(state.now());
     leader.openRounds.add(
         new Round(++leader.round, state.commit(), state.now(), List.copyOf(leader.readsWaiting)));
     leader.readsWaiting.clear();
     // Once for each heartbeat all compete again, so that a nearer peer gets its place back.
-    boolean all = state.now() >= leader.askAllFrom || leader.pacer.isSlow();
+    boolean all = state.now() >= leader.askAllFrom || pacer.isSlow();
     if (all) {
       leader.askAllFrom = state.now() + state.options().heartbeatInterval().toNanos();
     }
@@ -74,6 +78,10 @@ final class ReadIndex {
     long patience = state.options().heartbeatInterval().toNanos() / PATIENCE_FRACTION;
     leader.askOthersDue = all ? Long.MAX_VALUE : state.now() + patience;
     concludeRound(leader);
+  }
+
+  boolean overlapsRounds() {
+    return pacer.isSlow();
   }
 
   /// When [#onTick] has work.
@@ -108,7 +116,7 @@ final class ReadIndex {
     if (round == null) {
       return;
     }
-    leader.pacer.ended(state.now() - round.startedAt);
+    pacer.ended(state.now() - round.startedAt);
     leader.askOthersDue = Long.MAX_VALUE;
     leader.quickest.clear();
     for (Progress peer : leader.peers.values()) {

@@ -1,6 +1,5 @@
 package dengine.raft;
 
-import dengine.raft.pacing.RoundPacer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,7 +82,6 @@ sealed interface Role {
     final DeferredRenewals renewals = new DeferredRenewals();
     final List<Ticket> readsWaiting = new ArrayList<>();
     final ArrayDeque<ReadIndex.Round> openRounds = new ArrayDeque<>();
-    final RoundPacer pacer = new RoundPacer();
 
     /// The reads that wait for a round or are in one.
     int pendingReads;
