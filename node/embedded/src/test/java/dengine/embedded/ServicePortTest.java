@@ -24,7 +24,6 @@ import dengine.grpc.service.RemoteService;
 import dengine.machine.Service;
 import dengine.machine.service.ServiceMachine.Capacities;
 import dengine.proto.v1.EventPage;
-import dengine.proto.v1.EventSource;
 import dengine.proto.v1.QueryRequest;
 import dengine.proto.v1.ServiceResponse;
 import dengine.proto.v1.SubmitRequest;
@@ -178,7 +177,7 @@ final class ServicePortTest {
   }
 
   private static CompletableFuture<RemoteService.Events> firstEvents(RemoteService service) {
-    return service.events(OptionalLong.of(0), EventSource.getDefaultInstance(), PATIENCE, PATIENCE);
+    return service.events(OptionalLong.of(0), new RemoteService.Source(0, 0), PATIENCE, PATIENCE);
   }
 
   @Test

@@ -95,9 +95,9 @@ final class Refills {
           && refilled.view() != null
           && !refilled.view().equals(RefilledShape.View.of(values[i], values, visit))) {
         throw new JsonException(
-                "it would be restored as a view of %s, which it no longer is; initialize it"
-                    + " with a copy, or make both final"
-                        .formatted(members.get(refilled.view().field()).name()))
+                ("it would be restored as a view of %s, which it no longer is; initialize it"
+                        + " with a copy, or make both final")
+                    .formatted(members.get(refilled.view().field()).name()))
             .in(members.get(i).location());
       }
     }
