@@ -1,6 +1,5 @@
 package dengine.machine.typed;
 
-import dengine.engine.application.ApplicationCode;
 import dengine.engine.spi.StateMachine;
 import java.io.IOException;
 import java.util.OptionalLong;
@@ -40,12 +39,12 @@ public interface TimedMachine {
   /// One of the application's classes.
   Class<?> code();
 
-  /// See [ApplicationCode#checkpoint].
+  /// See [dengine.engine.application.ApplicationCode#checkpoint].
   long checkpoint(long index);
 
-  /// See [ApplicationCode#diverged]. Called on any instance.
+  /// See [dengine.engine.application.ApplicationCode#diverged]. Called on any instance.
   void diverged(int member, long agreedIndex);
 
-  /// See [ApplicationCode#recovered]. Called on any instance.
+  /// See [dengine.engine.application.ApplicationCode#recovered]. Called on any instance.
   void recovered(int member, long appliedIndex);
 }
