@@ -39,7 +39,11 @@ final class ServiceCheck {
           .action(
               Remind.class,
               (_, it, context) -> context.schedule(it.id, Duration.ZERO, new Reminder(it.id)))
-          .timer(Reminder.class, (shop, _, _) -> shop.orders.get(-1L).orElseThrow());
+          .timer(
+              Reminder.class,
+              (_, _, _) -> {
+                throw new IllegalStateException("a bug");
+              });
 
   private ServiceCheck() {}
 

@@ -60,7 +60,7 @@ public final class ServiceToolCalls implements AutoCloseable {
   /// Makes a change, on the node that has served the last read.
   public void intervene(InterveneRequest request) {
     try {
-      var unused = stub().intervene(request);
+      var _ = stub().intervene(request);
     } catch (StatusRuntimeException failed) {
       throw WireErrors.toException(failed, true);
     }

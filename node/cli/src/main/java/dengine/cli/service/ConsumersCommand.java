@@ -75,7 +75,7 @@ final class ConsumersCommand extends ToolCommand {
 
     @Override
     int run(ServiceToolCalls tools) {
-      var unused = find(list(tools), service);
+      var _ = find(list(tools), service);
       var skip = InterveneRequest.Skip.newBuilder().setConsumer(consumer).setEvent(event);
       tools.intervene(InterveneRequest.newBuilder().setService(service).setSkip(skip).build());
       context.out().println("the consumer " + consumer + " has skipped event " + event);

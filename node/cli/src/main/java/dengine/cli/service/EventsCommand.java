@@ -59,9 +59,7 @@ final class EventsCommand extends ClusterCommand {
         };
     try (var client = cluster.connector(context).service(endpoints, service, cluster.timeout())) {
       if (after != null) {
-        client
-            .subscribe(unused -> {})
-            .close(); // fails without a cluster, instead of waiting for one
+        client.subscribe(_ -> {}).close(); // fails without a cluster, instead of waiting for one
       }
       Subscription subscription =
           after == null ? client.subscribe(print) : client.subscribe(after, print);

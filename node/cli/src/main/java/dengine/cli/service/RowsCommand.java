@@ -128,7 +128,7 @@ final class RowsCommand extends ToolCommand {
       List<String> all = info.getTablesList().stream().map(ServiceInfo.Table::getName).toList();
       for (String table : tables.isEmpty() ? all : tables) {
         var request = ReadRowsRequest.newBuilder().setService(service).setTable(table);
-        boolean unused = read(tools, request, Long.MAX_VALUE, row -> print(table, row));
+        var _ = read(tools, request, Long.MAX_VALUE, row -> print(table, row));
       }
       if (context.out().checkError()) {
         throw new CommandException(ExitCode.NODE_STOPPED, "the output could not be written");

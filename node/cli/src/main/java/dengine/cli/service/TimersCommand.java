@@ -125,10 +125,10 @@ final class TimersCommand extends ToolCommand {
       if (all == !ids.isEmpty()) {
         throw CommandException.usage("name the timers, or use --all");
       }
-      var unusedService = find(list(tools), service);
+      var _ = find(list(tools), service);
       List<String> chosen = new ArrayList<>(ids);
       if (all) {
-        boolean unused = read(tools, service, true, Long.MAX_VALUE, it -> chosen.add(it.getId()));
+        var _ = read(tools, service, true, Long.MAX_VALUE, it -> chosen.add(it.getId()));
       }
       if (chosen.isEmpty()) {
         context.report("there are no failed timers");
@@ -184,7 +184,7 @@ final class TimersCommand extends ToolCommand {
 
     @Override
     int run(ServiceToolCalls tools) {
-      var unused = find(list(tools), service);
+      var _ = find(list(tools), service);
       tools.intervene(InterveneRequest.newBuilder().setService(service).setResetTime(true).build());
       context.out().println("the time of day follows the clocks again");
       return ExitCode.OK;

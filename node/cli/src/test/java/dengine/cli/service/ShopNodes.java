@@ -75,7 +75,11 @@ final class ShopNodes implements AutoCloseable {
               Remind.class,
               (_, it, context) -> context.schedule(it.id, Duration.ZERO, new Reminder(it.id)))
           .action(Forget.class, (shop, it, _) -> shop.orders.remove(it.order))
-          .action(Crash.class, (shop, _, _) -> shop.orders.get(-1L).orElseThrow())
+          .action(
+              Crash.class,
+              (_, _, _) -> {
+                throw new IllegalStateException("a bug");
+              })
           .command(WhoAmI.class, (_, _, context) -> context.caller().orElse(""))
           .timer(Reminder.class, (_, it, context) -> remind(it, context))
           .query(Count.class, (shop, _) -> shop.orders.size())

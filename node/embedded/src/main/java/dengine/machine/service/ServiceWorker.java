@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Does what a service needs outside of the log, on one thread per node: it wakes subscribers and
 /// consumers, records the consumers' positions, and on the leader brings timers for a time of day
@@ -69,9 +70,7 @@ public final class ServiceWorker {
     this.activity = activity;
     this.submit = submit;
     this.clock = new BoundedClock(node);
-    this.health =
-        new ServiceHealth(
-            node, activity, name -> consumers.get(name) instanceof Running it ? it.consumer : null);
+    this.health = new ServiceHealth(node, activity, this::consumerNamed);
     this.worker = execution.worker("dengine-" + node.id() + "-service", node.clock(), this::round);
     this.stamps = new BackgroundCommand(submit, STAMP_PAUSE, worker::wake);
     this.rewinds = new BackgroundCommand(submit, RECORD_PAUSE, worker::wake);
@@ -171,6 +170,11 @@ public final class ServiceWorker {
     if (running != null) {
       running.cursor.close();
     }
+  }
+
+  private @Nullable FeedConsumer consumerNamed(String name) {
+    Running running = consumers.get(name);
+    return running == null ? null : running.consumer;
   }
 
   private long round() {

@@ -129,7 +129,8 @@ final class JsonSchemas {
   /// graph.
   private static String structure(TypeGraph graph, TypeGraph.Type root) {
     List<TypeGraph.Type> order = new ArrayList<>(List.of(root));
-    IdentityHashMap<TypeGraph.Type, Integer> positions = new IdentityHashMap<>(Map.of(root, 0));
+    IdentityHashMap<TypeGraph.Type, Integer> positions = new IdentityHashMap<>();
+    positions.put(root, 0);
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < order.size(); i++) {
       TypeGraph.Type type = order.get(i);
