@@ -21,10 +21,20 @@ final class BoundedClock {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private static final long MAX_LAG_MILLIS = 1000;
+  private static final long JUMP_MILLIS = 10_000;
+
+  /// The other nodes report their clocks once a second.
+  private static final long CONFIRMATION_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
+
+  private static final long NEVER = Long.MIN_VALUE;
 
   private record Waiting(long deadline, CompletableFuture<Long> time) {}
 
   private final Node node;
+
+  /// When this node's clock was first seen far ahead of the bound.
+  private volatile long jumpedAt = NEVER;
+
   private final Queue<Waiting> waiting = new LinkedBlockingQueue<>(Submitter.MAX_PENDING);
 
   BoundedClock(Node node) {
@@ -32,17 +42,37 @@ final class BoundedClock {
   }
 
   /// Empty while this node hears neither a majority nor another node that leads. The leader's clock
-  /// is enough of a bound, because one of the two clocks is right.
+  /// is enough of a bound, because one of the two clocks is right. Also empty for a moment after
+  /// this node's clock has jumped ahead.
   OptionalLong millis() {
     OptionalLong majority = node.services().timeOfDay();
     OptionalLong bound = majority.isPresent() ? majority : node.services().leadersTimeOfDay();
     long own = node.clock().wallMillis();
+    if (bound.isPresent() && awaitsConfirmation(own - bound.getAsLong())) {
+      return OptionalLong.empty();
+    }
     return bound.isEmpty()
         ? bound
         : OptionalLong.of(
             majority.isPresent() && own < majority.getAsLong() - MAX_LAG_MILLIS
                 ? majority.getAsLong()
                 : Math.min(bound.getAsLong(), own));
+  }
+
+  /// After a jump of this node's clock, the others may have jumped too, and not have reported yet.
+  private boolean awaitsConfirmation(long millisAhead) {
+    long since = jumpedAt;
+    if (millisAhead < JUMP_MILLIS) {
+      if (since != NEVER && millisAhead < MAX_LAG_MILLIS) {
+        jumpedAt = NEVER;
+      }
+      return false;
+    }
+    long now = node.clock().nanoTime();
+    if (since == NEVER) {
+      jumpedAt = now;
+    }
+    return since == NEVER || now - since < CONFIRMATION_NANOS;
   }
 
   /// Completes in a later call of [#round].
