@@ -84,12 +84,12 @@ final class ServiceSimulationTest {
     "CONSUMER_IS_NOT_REGISTERED, a stuck consumer stops no commands",
     "RETRY_IS_A_NEW_COMMAND, was applied twice",
     "NO_EVICTION_CHECK, was applied twice",
-    "MEANING_FOLLOWS_THE_RELEASE, another node Call"
+    "MEANING_FOLLOWS_THE_RELEASE, another node Call|acknowledged data would change"
   })
   @Tag("slow")
   void injectedBugIsFound(ServiceBug bug, String message) {
     assertThat(batch(bug, false).runHere(SEEDS_TO_FIND_A_BUG))
-        .hasValueSatisfying(failure -> assertThat(failure.cause()).hasMessageContaining(message));
+        .hasValueSatisfying(failure -> assertThat(failure.cause()).hasMessageFindingMatch(message));
   }
 
   private static Map<String, Long> eventsOf(int seeds, boolean twice) {

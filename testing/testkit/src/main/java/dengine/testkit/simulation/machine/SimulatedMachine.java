@@ -349,7 +349,8 @@ public final class SimulatedMachine {
   private void diskRejected(NodeProcess in, StorageException failure) {
     boolean explained = disk.explains(failure);
     if (!explained && !in.isExpectedToStop()) {
-      throw new Violation("node " + id + " cannot open its disk, " + disk, failure);
+      throw new Violation(
+          "node " + id + " cannot open its disk, " + disk + "; " + failure.getMessage(), failure);
     }
     cluster.coverage().hit(explained ? "corrupt disk rejected" : "failing disk rejected");
     in.die();
