@@ -85,7 +85,7 @@ record RefilledShape(SharedShape ordinary, ContainerShape initial, @Nullable Vie
     }
   }
 
-  private boolean hasArbitraryOrder(Visit visit) {
+  boolean hasArbitraryOrder(Visit visit) {
     Class<?> owner = visit.backing(initial.sample()).getClass().getEnclosingClass();
     return owner == HashMap.class || owner == ConcurrentHashMap.class;
   }

@@ -158,10 +158,11 @@ final class Refills {
     return copies;
   }
 
-  /// The order of a map's values may be arbitrary.
+  /// Ignores the order of a hash map's values.
   private static long hash(RefilledShape shape, Object value) throws JsonException {
     Digest digest = new Digest(Dialect.STATE, Long.MAX_VALUE);
-    if (Objects.requireNonNull(shape.view()).part() != RefilledShape.View.Part.VALUES) {
+    if (Objects.requireNonNull(shape.view()).part() != RefilledShape.View.Part.VALUES
+        || !shape.hasArbitraryOrder(digest.visit)) {
       return shape.digest(value, digest);
     }
     long sum = 0;

@@ -34,9 +34,9 @@ final class SortKeys extends ObjectOutputStream {
       for (int i = 0; i < Math.min(these.size(), those.size()); i++) {
         Object first = these.get(i);
         Object second = those.get(i);
-        // A function that captures something may look up keys in its own state.
+        // Two functions that capture something may each look up keys in their own state.
         if (first.getClass() != second.getClass()
-            && second.getClass().getDeclaredFields().length == 0
+            && !(captures(first) && captures(second))
             && elements.stream().anyMatch(it -> !Objects.equals(key(first, it), key(second, it)))) {
           return true;
         }
@@ -45,6 +45,10 @@ final class SortKeys extends ObjectOutputStream {
     } catch (IOException | RuntimeException unknown) {
       return false;
     }
+  }
+
+  private static boolean captures(Object function) {
+    return function.getClass().getDeclaredFields().length > 0;
   }
 
   private static List<Object> of(@Nullable Comparator<?> comparator) throws IOException {
