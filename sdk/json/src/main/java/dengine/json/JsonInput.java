@@ -2,13 +2,11 @@ package dengine.json;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.io.Reader;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -16,21 +14,27 @@ import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// A parser for exactly the syntax of RFC 8259. Used by one thread, for one value.
+/// A parser for exactly the syntax of RFC 8259, in UTF-8. Used by one thread, for one value.
 final class JsonInput {
   static final Pattern NUMBER =
       Pattern.compile("-?(?:0|[1-9][0-9]*+)(?:\\.[0-9]++)?(?:[eE][+-]?[0-9]++)?");
 
   private static final Pattern ZERO = Pattern.compile("0(?:\\.0++)?");
+  private static final String NOT_UTF8 = "the JSON is not valid UTF-8";
   private static final int END = -1;
-  private static final int BUFFER_CHARS = 8192;
+  private static final int BUFFER_BYTES = 8192;
+
+  /// Any number with this many digits fits into a `long`.
+  private static final int SAFE_DIGITS = 18;
+
+  /// The result of [#plainInteger] for all other tokens.
+  static final long NOT_PLAIN = Long.MIN_VALUE;
 
   private record Earlier(Object value, Object kind) {}
 
   private final Dialect dialect;
-  private final @Nullable Reader source;
-  private final char[] buffer;
-  private final StringBuilder token = new StringBuilder();
+  private final @Nullable InputStream source;
+  private final byte[] buffer;
 
   /// What a [SharedShape] may refer to, by number.
   private final List<@Nullable Earlier> earlier = new ArrayList<>();
@@ -39,6 +43,10 @@ final class JsonInput {
   private int position;
   private int limit;
   private long consumed;
+
+  /// How many more bytes than characters have been read.
+  private long surplus;
+
   private int depth;
   private @Nullable BiConsumer<Object, String> unknownListener;
 
@@ -51,30 +59,26 @@ final class JsonInput {
   /// Whether such a component has been skipped.
   boolean hasSkipped;
 
-  private JsonInput(Dialect dialect, @Nullable Reader source, char[] buffer, int limit) {
+  private JsonInput(
+      Dialect dialect, @Nullable InputStream source, byte[] buffer, int from, int limit) {
     this.dialect = dialect;
     this.source = source;
     this.buffer = buffer;
+    this.position = Objects.checkFromToIndex(from, limit, buffer.length);
+    this.consumed = -from;
     this.limit = limit;
   }
 
-  static JsonInput of(Dialect dialect, byte[] utf8) throws JsonException {
+  static JsonInput of(Dialect dialect, byte[] utf8) {
     return of(dialect, utf8, 0);
   }
 
-  static JsonInput of(Dialect dialect, byte[] utf8, int from) throws JsonException {
-    try {
-      CharBuffer text =
-          StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8).position(from));
-      return new JsonInput(dialect, null, text.array(), text.limit());
-    } catch (CharacterCodingException malformed) {
-      throw new JsonException("the JSON is not valid UTF-8", malformed);
-    }
+  static JsonInput of(Dialect dialect, byte[] utf8, int from) {
+    return new JsonInput(dialect, null, utf8, from, utf8.length);
   }
 
   static JsonInput of(Dialect dialect, InputStream in) {
-    Reader source = new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder());
-    return new JsonInput(dialect, source, new char[BUFFER_CHARS], 0);
+    return new JsonInput(dialect, in, new byte[BUFFER_BYTES], 0, 0);
   }
 
   Dialect dialect() {
@@ -108,13 +112,13 @@ final class JsonInput {
     return opened;
   }
 
-  /// The number of characters so far.
+  /// The number of bytes so far.
   long length() {
     return consumed + position;
   }
 
   void remember(int number, Object value, Object kind) {
-    if (isTrial && length() > ReadBack.MAX_CHARS) {
+    if (isTrial && length() > ReadBack.MAX_BYTES) {
       return;
     }
     while (earlier.size() <= number) {
@@ -155,21 +159,96 @@ final class JsonInput {
     return name;
   }
 
+  /// Like [#name()], but without a copy if the name is the likely one.
+  String name(FieldName likely) throws IOException {
+    byte[] json = likely.json();
+    if (json.length <= limit - position
+        && Arrays.equals(buffer, position, position + json.length, json, 0, json.length)) {
+      position += json.length;
+      surplus += likely.surplus();
+      return likely.text();
+    }
+    return name();
+  }
+
   String string() throws IOException {
     if (peek() != '"') {
       throw expected("a string");
     }
+    int start = ++position;
+    // Bytes beyond ASCII are negative.
+    while (position < limit
+        && buffer[position] >= ' '
+        && buffer[position] != '"'
+        && buffer[position] != '\\') {
+      position++;
+    }
+    String ascii = new String(buffer, start, position - start, StandardCharsets.ISO_8859_1);
+    String text = current() == '"' ? ascii : restOfString(new StringBuilder(ascii));
     position++;
-    token.setLength(0);
+    return text;
+  }
+
+  private String restOfString(StringBuilder text) throws IOException {
     for (int next = current(); next != '"'; next = current()) {
       if (next < ' ') {
         throw expected("the rest of the string, with control characters escaped");
       }
-      position++;
-      token.append(next == '\\' ? escaped() : (char) next);
+      text.appendCodePoint(next == '\\' ? escaped() : codePoint());
     }
-    position++;
-    return token.toString();
+    return text.toString();
+  }
+
+  /// Reads one character. Overlong forms and encoded surrogates are not valid UTF-8.
+  private int codePoint() throws IOException {
+    int first = buffer[position++] & 0xff;
+    if (first < 0x80) {
+      return first;
+    }
+    int following = first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
+    int point = first & (0x3f >> following);
+    boolean isValid = first >= 0xc0 && first < 0xf8;
+    for (int i = 0; isValid && i < following; i++) {
+      int next = current();
+      isValid = (next & 0xc0) == 0x80;
+      point = (point << 6) | (next & 0x3f);
+      position++;
+    }
+    if (!isValid
+        || point < (following == 1 ? 0x80 : following == 2 ? 0x800 : 0x10000)
+        || point > Character.MAX_CODE_POINT
+        || (point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE)) {
+      throw new JsonException(NOT_UTF8);
+    }
+    surplus += 1 + following - Character.charCount(point);
+    return point;
+  }
+
+  /// Reads the next token if it is a short integer without quotes, a fraction or an exponent.
+  /// Otherwise returns [#NOT_PLAIN], and leaves the token to [#scalar].
+  long plainInteger() throws IOException {
+    boolean isNegative = peek() == '-';
+    int start = isNegative ? position + 1 : position;
+    int end = start;
+    long value = 0;
+    while (end < limit && end - start < SAFE_DIGITS && buffer[end] >= '0' && buffer[end] <= '9') {
+      value = value * 10 + buffer[end++] - '0';
+    }
+    boolean mayContinue = end < limit ? isPartOfNumber(buffer[end]) : source != null;
+    if (end == start || mayContinue || (buffer[start] == '0' && end - start > 1)) {
+      return NOT_PLAIN;
+    }
+    position = end;
+    return isNegative ? -value : value;
+  }
+
+  private static boolean isPartOfNumber(int next) {
+    return (next >= '0' && next <= '9')
+        || next == '+'
+        || next == '-'
+        || next == '.'
+        || next == 'e'
+        || next == 'E';
   }
 
   /// The text of a string, a number or a boolean.
@@ -181,8 +260,8 @@ final class JsonInput {
     if (first == 't' || first == 'f') {
       return word(first == 't' ? "true" : "false");
     }
-    token.setLength(0);
-    for (int next = first; "0123456789+-.eE".indexOf(next) >= 0; next = current()) {
+    StringBuilder token = new StringBuilder();
+    for (int next = first; isPartOfNumber(next); next = current()) {
       token.append((char) next);
       position++;
     }
@@ -242,8 +321,8 @@ final class JsonInput {
     return position;
   }
 
-  void copySince(int offset, StringBuilder target) {
-    target.append(buffer, offset, position - offset);
+  String copySince(int offset) {
+    return new String(buffer, offset, position - offset, StandardCharsets.UTF_8);
   }
 
   /// Sets what gets each object of a row that has unknown components, with their JSON.
@@ -276,11 +355,24 @@ final class JsonInput {
   }
 
   JsonException expected(String what) throws IOException {
-    int next = current();
-    String found = next == END ? "the end" : JsonException.quote(String.valueOf((char) next));
+    if (source == null) {
+      requireUtf8();
+    }
+    long at = length() - surplus + 1;
+    String found =
+        current() == END ? "the end" : JsonException.quote(Character.toString(codePoint()));
     return new JsonException(
-        "expected %s at character %d, but found %s"
-            .formatted(what, consumed + position + 1, found));
+        "expected %s at character %d, but found %s".formatted(what, at, found));
+  }
+
+  /// Text in another encoding tends to fail as a syntax error first.
+  private void requireUtf8() throws JsonException {
+    try {
+      var unused =
+          StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(buffer).position(position));
+    } catch (CharacterCodingException malformed) {
+      throw new JsonException(NOT_UTF8, malformed);
+    }
   }
 
   private boolean close(char closing) throws IOException {
@@ -310,6 +402,7 @@ final class JsonInput {
   }
 
   private char escaped() throws IOException {
+    position++;
     int kind = "\"\\/bfnrtu".indexOf(current());
     if (kind < 0) {
       throw expected("an escape sequence");
@@ -336,6 +429,6 @@ final class JsonInput {
       position = 0;
       limit = Math.max(0, source.read(buffer));
     }
-    return position < limit ? buffer[position] : END;
+    return position < limit ? buffer[position] & 0xff : END;
   }
 }

@@ -3,18 +3,21 @@ package dengine.json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Prints JSON without whitespace. Used by one thread, for one value.
+/// Prints JSON in UTF-8, without whitespace. Used by one thread, for one value.
 final class JsonOutput {
-  private static final int BUFFER_CHARS = 8192;
+  private static final int BUFFER_BYTES = 8192;
+  private static final int MAX_ARRAY_BYTES = Integer.MAX_VALUE - 8;
 
   final Visit visit;
 
   private final Dialect dialect;
   private final @Nullable OutputStream sink;
-  private final StringBuilder text = new StringBuilder(128);
+  private byte[] buffer = new byte[64];
+  private int size;
   private boolean needsComma;
   private long opened;
   private long references;
@@ -39,7 +42,7 @@ final class JsonOutput {
     } else {
       shape.write(value, this);
     }
-    if (text.length() >= BUFFER_CHARS) {
+    if (size >= BUFFER_BYTES) {
       drain();
     }
   }
@@ -53,19 +56,25 @@ final class JsonOutput {
     opened++;
     visit.descend();
     separate();
-    text.append(opening);
+    put(opening);
     needsComma = false;
   }
 
   void close(char closing) {
     visit.ascend();
-    text.append(closing);
+    put(closing);
     needsComma = true;
   }
 
   void name(String name) throws JsonException {
     string(name);
-    text.append(':');
+    put(':');
+    needsComma = false;
+  }
+
+  void name(FieldName name) {
+    separate();
+    put(name.json());
     needsComma = false;
   }
 
@@ -77,7 +86,8 @@ final class JsonOutput {
   void unknownComponentsOf(Object object) {
     String json = unknownComponents == null ? null : unknownComponents.apply(object);
     if (json != null) {
-      literal(json);
+      separate();
+      put(json.getBytes(StandardCharsets.UTF_8));
     }
   }
 
@@ -91,59 +101,95 @@ final class JsonOutput {
     return references;
   }
 
-  /// The number of characters so far.
+  /// The number of bytes so far.
   long length() {
-    return drained + text.length();
+    return drained + size;
   }
 
+  /// @param literal only ASCII
   void literal(String literal) {
     separate();
-    text.append(literal);
+    putAscii(literal);
   }
 
   void string(String value) throws JsonException {
     separate();
-    text.append('"');
+    put('"');
     int index = 0;
     while (index < value.length()) {
       int point = value.codePointAt(index);
-      character(point);
+      if (point >= ' ' && point < 0x80 && point != '"' && point != '\\') {
+        put(point);
+      } else {
+        special(point);
+      }
       index += Character.charCount(point);
     }
-    text.append('"');
+    put('"');
   }
 
   void drain() throws IOException {
     if (sink != null) {
-      sink.write(toBytes());
-      drained += text.length();
-      text.setLength(0);
+      sink.write(buffer, 0, size);
+      drained += size;
+      size = 0;
     }
   }
 
   byte[] toBytes() {
-    return text.toString().getBytes(StandardCharsets.UTF_8);
+    return Arrays.copyOf(buffer, size);
   }
 
   private void separate() {
     if (needsComma) {
-      text.append(',');
+      put(',');
     }
     needsComma = true;
   }
 
-  private void character(int point) throws JsonException {
+  /// Writes a character that needs an escape sequence, or more than one byte.
+  private void special(int point) throws JsonException {
     boolean unpaired = point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE;
     if (unpaired && dialect == Dialect.RELEASED) {
       throw new JsonException("the string has an unpaired surrogate, which UTF-8 cannot encode");
     }
     int escape = point > '\\' ? -1 : "\"\\\b\f\n\r\t".indexOf(point);
     if (escape >= 0) {
-      text.append('\\').append("\"\\bfnrt".charAt(escape));
+      put('\\');
+      put("\"\\bfnrt".charAt(escape));
     } else if (point < ' ' || unpaired || point == 0x2028 || point == 0x2029) {
-      text.append("\\u").append(Integer.toHexString(0x10000 | point), 1, 5);
+      putAscii("\\u" + Integer.toHexString(0x10000 | point).substring(1));
     } else {
-      text.appendCodePoint(point);
+      int following = point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
+      put((0xff80 >> following) | (point >> (6 * following)));
+      for (int i = following - 1; i >= 0; i--) {
+        put(0x80 | ((point >> (6 * i)) & 0x3f));
+      }
+    }
+  }
+
+  private void putAscii(String text) {
+    reserve(text.length());
+    for (int i = 0; i < text.length(); i++) {
+      buffer[size++] = (byte) text.charAt(i);
+    }
+  }
+
+  private void put(byte[] bytes) {
+    reserve(bytes.length);
+    System.arraycopy(bytes, 0, buffer, size, bytes.length);
+    size += bytes.length;
+  }
+
+  private void put(int oneByte) {
+    reserve(1);
+    buffer[size++] = (byte) oneByte;
+  }
+
+  private void reserve(int bytes) {
+    if (bytes > buffer.length - size) {
+      int doubled = (int) Math.min(MAX_ARRAY_BYTES, 2L * buffer.length);
+      buffer = Arrays.copyOf(buffer, Math.max(doubled, Math.addExact(size, bytes)));
     }
   }
 }

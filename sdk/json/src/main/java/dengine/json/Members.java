@@ -12,6 +12,7 @@ import com.google.gson.stream.JsonWriter;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.Writer;
+import java.lang.reflect.Field;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -23,8 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Gets and sets the fields of one class, whose package may be open to Gson only.
 ///
-/// Gson's reflective adapter does the work, but no JSON is involved: the adapter of every field
-/// passes the value itself to a [Sink], or takes it from a [Source].
+/// Unless a [RecordAccess] is possible, Gson's reflective adapter does the work. No JSON is
+/// involved: the adapter of every field passes the value itself to a [Sink], or takes it from a
+/// [Source].
 final class Members {
   /// What stands in for the value of a field.
   enum Mark {
@@ -49,15 +51,17 @@ final class Members {
   private final Map<String, Integer> indexes = new HashMap<>();
   private final TypeAdapter<Object> adapter;
   private final @Nullable DataClass dataClass;
+  private final @Nullable RecordAccess record;
 
   // Reused, because their superclasses allocate 2.5 KB of buffers. A caller that finds none, since
   // another thread has it, creates its own.
   private final AtomicReference<@Nullable Sink> idleSink = new AtomicReference<>();
   private final AtomicReference<@Nullable Source> idleSource = new AtomicReference<>();
 
-  /// @param names for each field, its name and then its alternate names
   /// @param dataClass null to let Gson create the instances
-  Members(Gson gson, Type type, List<List<String>> names, @Nullable DataClass dataClass) {
+  Members(Gson gson, Type type, List<Field> fields, @Nullable DataClass dataClass) {
+    List<List<String>> names = fields.stream().map(Shapes::names).toList();
+    this.record = RecordAccess.of(Types.raw(type), fields);
     this.dataClass = dataClass;
     this.type = type;
     this.names = names.stream().map(all -> all.get(0)).toList();
@@ -87,17 +91,21 @@ final class Members {
 
   /// The values of the fields. Gson skips a field that refers to its owner, so that one is absent.
   @Nullable Object[] get(Object owner) throws JsonException {
+    try {
+      return record == null ? getThroughGson(owner) : record.get(owner);
+    } catch (IOException | ReflectiveOperationException | RuntimeException failure) {
+      throw failed("cannot get the fields of ", failure);
+    }
+  }
+
+  private @Nullable Object[] getThroughGson(Object owner) throws IOException {
     Sink sink = idleSink.getAndSet(null);
     if (sink == null) {
       sink = new Sink(indexes);
     }
     @Nullable Object[] values = absent();
     sink.values = values;
-    try {
-      adapter.write(sink, owner);
-    } catch (IOException | RuntimeException failure) {
-      throw failed("cannot get the fields of ", failure);
-    }
+    adapter.write(sink, owner);
     sink.values = NO_VALUES;
     idleSink.lazySet(sink);
     return values;
@@ -105,6 +113,9 @@ final class Members {
 
   Object create(@Nullable Object[] values) throws JsonException {
     try {
+      if (record != null) {
+        return record.create(values);
+      }
       return dataClass == null ? read(adapter, values) : dataClass.create(values);
     } catch (ReflectiveOperationException failure) {
       throw failed("cannot create ", failure);

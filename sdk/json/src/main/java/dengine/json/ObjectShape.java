@@ -14,7 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// A record, or in state also a class with fields, as a JSON object.
 final class ObjectShape implements Shape {
   /// @param location the class and the field, for error messages
-  record Member(String name, long nameHash, String location, Shape shape) {}
+  record Member(FieldName field, long nameHash, String location, Shape shape) {
+    String name() {
+      return field.text();
+    }
+  }
 
   /// Stands for the index of a component whose stored values are dropped.
   static final int REMOVED = -2;
@@ -99,7 +103,7 @@ final class ObjectShape implements Shape {
     for (int i = 0; i < values.length; i++) {
       Member member = members.get(i);
       try {
-        out.name(member.name());
+        out.name(member.field());
         out.value(member.shape(), values[i]);
       } catch (JsonException problem) {
         throw problem.in(member.location());
@@ -107,8 +111,8 @@ final class ObjectShape implements Shape {
     }
     out.unknownComponentsOf(value);
     out.close('}');
-    if (isRecord && out.dialect() == Dialect.STATE && out.length() > ReadBack.MAX_CHARS) {
-      if (out.length() - start > ReadBack.MAX_CHARS || out.references() > references) {
+    if (isRecord && out.dialect() == Dialect.STATE && out.length() > ReadBack.MAX_BYTES) {
+      if (out.length() - start > ReadBack.MAX_BYTES || out.references() > references) {
         ReadBack.tryConstructor(access, type, members, values);
       }
     }
@@ -229,9 +233,10 @@ final class ObjectShape implements Shape {
       throws IOException {
     @Nullable Object[] values = access.absent();
     String added = null;
+    int likely = 0;
     for (boolean more = in.open('{', '}'); more; more = in.more('}')) {
       int start = in.offset();
-      String name = in.name();
+      String name = likely < values.length ? in.name(members.get(likely).field()) : in.name();
       int index = indexes.getOrDefault(name, UNKNOWN);
       if (index < 0) {
         if (in.dialect() != Dialect.ROW) {
@@ -240,11 +245,12 @@ final class ObjectShape implements Shape {
         } else {
           in.skipValue();
           if (unknown != null && index == UNKNOWN) {
-            in.copySince(start, unknown.isEmpty() ? unknown : unknown.append(','));
+            unknown.append(unknown.isEmpty() ? "" : ",").append(in.copySince(start));
           }
         }
         continue;
       }
+      likely = index + 1;
       Member member = members.get(index);
       if (values[index] != Members.Mark.ABSENT) {
         throw new JsonException("the field appears twice").in(member.location());
@@ -275,9 +281,8 @@ final class ObjectShape implements Shape {
     int start = in.offset();
     in.skipValue();
     in.hasSkipped = true;
-    StringBuilder value = new StringBuilder();
-    in.copySince(start, value);
-    return JsonInput.of(in.dialect(), value.toString().getBytes(StandardCharsets.UTF_8))
+
+    return JsonInput.of(in.dialect(), in.copySince(start).getBytes(StandardCharsets.UTF_8))
             .skipDefault()
         ? null
         : name;

@@ -17,13 +17,13 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// Verifies the JSON of a state without building that state. Everything is parsed and constructed
-/// as for a restore, but a collection lets go of its items once their JSON exceeds [#MAX_CHARS].
+/// as for a restore, but a collection lets go of its items once their JSON exceeds [#MAX_BYTES].
 /// It then yields [#DROPPED], and so does all that contains it.
 ///
 /// The constructor of a record around such a collection cannot be tried that way. The writer tries
 /// it instead, on read-only views of the original contents.
 final class ReadBack {
-  static final int MAX_CHARS = 1 << 20;
+  static final int MAX_BYTES = 1 << 20;
 
   static final Object DROPPED = new Object();
 
@@ -171,7 +171,7 @@ final class ReadBack {
 
     private void dropIfLarge() throws IOException {
       dropping |=
-          in.length() - start > MAX_CHARS
+          in.length() - start > MAX_BYTES
               || isDropped(items.get(items.size() - 1))
               || isDropped(items.get(items.size() - width));
       if (!dropping) {

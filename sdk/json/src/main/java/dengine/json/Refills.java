@@ -83,7 +83,7 @@ final class Refills {
       var shape = new RefilledShape(shared, into, view);
       members.set(
           field,
-          new ObjectShape.Member(member.name(), member.nameHash(), member.location(), shape));
+          new ObjectShape.Member(member.field(), member.nameHash(), member.location(), shape));
     }
   }
 

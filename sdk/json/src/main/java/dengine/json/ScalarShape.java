@@ -50,8 +50,22 @@ record ScalarShape(
   /// read a number as a string, so logs may rely on that.
   @Override
   public Object read(JsonInput in) throws IOException {
+    long plain = kind == Kind.INTEGER ? in.plainInteger() : JsonInput.NOT_PLAIN;
+    if (plain != JsonInput.NOT_PLAIN) {
+      return boxed(plain, in.dialect());
+    }
     boolean onlyQuoted = kind == Kind.TEXT && in.dialect() != Dialect.RELEASED;
     return parse(onlyQuoted ? in.string() : in.scalar(description), in.dialect());
+  }
+
+  private Object boxed(long value, Dialect dialect) throws JsonException {
+    if (zero instanceof Long) {
+      return value;
+    }
+    if (zero instanceof Integer && value == (int) value) {
+      return (int) value;
+    }
+    return parse(Long.toString(value), dialect);
   }
 
   @Override

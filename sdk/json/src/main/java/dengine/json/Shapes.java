@@ -216,7 +216,8 @@ final class Shapes {
         Map<Type, Type> bindings = Types.bindings(type, field.getDeclaringClass());
         Shape content = of(Types.resolve(field.getGenericType(), bindings));
         String name = stored.of(raw, names(field).get(0));
-        members.add(new ObjectShape.Member(name, Digest.of(name), location, content));
+        members.add(
+            new ObjectShape.Member(new FieldName(name), Digest.of(name), location, content));
       } catch (IllegalArgumentException unsupported) {
         throw new IllegalArgumentException(location + ": " + unsupported.getMessage(), unsupported);
       }
@@ -247,9 +248,8 @@ final class Shapes {
 
   Members members(Type type, List<Field> fields) {
     Class<?> raw = Types.raw(type);
-    List<List<String>> names = fields.stream().map(Shapes::names).toList();
     DataClass dataClass = !raw.isRecord() && isDataClass(raw) ? new DataClass(raw, fields) : null;
-    return reflect(raw, () -> new Members(gson, type, names, dataClass));
+    return reflect(raw, () -> new Members(gson, type, fields, dataClass));
   }
 
   /// The index of the field that each name in the JSON belongs to.
