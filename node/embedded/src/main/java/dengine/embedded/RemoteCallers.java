@@ -27,8 +27,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -53,8 +54,7 @@ final class RemoteCallers implements RemoteService {
   private final Execution execution;
   private final EventFetches fetches;
 
-  /// Sorted, so that a simulation ends them in the same order in each run.
-  private final Map<Long, Retryable> pending = new ConcurrentSkipListMap<>();
+  private final Map<Long, Retryable> pending = new ConcurrentHashMap<>();
 
   private final AtomicLong lastId = new AtomicLong();
   private final AtomicBoolean isOpen = new AtomicBoolean();
@@ -82,7 +82,8 @@ final class RemoteCallers implements RemoteService {
   private long check() {
     if (node.role().leader() == 0) {
       fetches.failAll(this::noLeader);
-      for (Retryable call : pending.values()) {
+      // Sorted, so that a simulation ends them in the same order in each run.
+      for (Retryable call : new TreeMap<>(pending).values()) {
         call.result.completeExceptionally(
             call.isRead
                 ? noLeader()

@@ -3,6 +3,7 @@ package dengine.engine.replica;
 import dengine.engine.spi.Clock;
 import dengine.raft.Membership;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,20 +45,19 @@ public final class MajorityClock {
   public OptionalLong millis(Membership members) {
     long own = clock.wallMillis();
     long now = clock.nanoTime();
-    long[] known = new long[members.members().size()];
-    int voters = 0;
+    List<Integer> voters =
+        members.outgoing().isEmpty()
+            ? members.voters()
+            : members.members().stream().filter(members::isVoter).toList();
+    long[] known = new long[voters.size()];
     int count = 0;
-    for (int voter : members.members()) {
-      if (!members.isVoter(voter)) {
-        continue;
-      }
-      voters++;
+    for (int voter : voters) {
       OptionalLong its = voter == self ? OptionalLong.of(own) : ofPeer(voter, own, now);
       if (its.isPresent()) {
         known[count++] = its.getAsLong();
       }
     }
-    int majority = voters / 2 + 1;
+    int majority = voters.size() / 2 + 1;
     Arrays.sort(known, 0, count);
     return count < majority ? OptionalLong.empty() : OptionalLong.of(known[count - majority]);
   }

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /// The calls of an application's code that are in progress on one node, so that one that hangs is
 /// noticed. It never influences them, so it may use the system's clock. Thread-safe.
@@ -58,6 +59,17 @@ final class RunningCalls {
         interrupted = true;
         thread.interrupt();
       }
+    }
+
+    /// Computing an identity hash would take longer than a simple handler.
+    @Override
+    public int hashCode() {
+      return Long.hashCode(since);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return this == other;
     }
 
     @Override
