@@ -76,9 +76,11 @@ final class RecoveryTimes {
   }
 
   /// A follower misses a load, and needs a snapshot. The transfer is timed at the proxy, from its
-  /// first MB until the size of the data has passed, so neither the start nor the restore counts.
+  /// first MB until the size of the data has passed. etcd syncs the file only after that, so the
+  /// time until the follower serves a write is printed too.
   static void transfer(ClusterPair clusters, int megabytes) throws Exception {
     List<Double> seconds = new ArrayList<>();
+    List<Double> untilServing = new ArrayList<>();
     clusters.inTurns(
         cluster -> {
           int leader = cluster.leader();
@@ -99,8 +101,10 @@ final class RecoveryTimes {
           awaitBytes(cluster, follower, before + (long) megabytes * MB);
           seconds.add(secondsSince(start));
           await(cluster, follower, ServerCluster.PATIENCE, calls -> calls.put(0));
+          untilServing.add(secondsSince(start));
         });
     clusters.print("transfer of " + megabytes + " MB, s", seconds);
+    clusters.print("the same until the follower serves a write, s", untilServing);
   }
 
   private static void awaitBytes(ServerCluster cluster, int node, long bytes) {
