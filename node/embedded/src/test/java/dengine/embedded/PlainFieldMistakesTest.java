@@ -15,9 +15,11 @@ import dengine.engine.ReplicaStatus;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.spi.Clock;
+import dengine.fixtures.TestPorts;
 import dengine.machine.Codec;
 import dengine.machine.Service;
 import dengine.machine.SimpleStateMachine;
+import dengine.server.config.ServerConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -42,6 +44,7 @@ import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -323,18 +326,7 @@ final class PlainFieldMistakesTest {
   @Test
   void anOperatorResetsATimeOfDayThatIsAhead() {
     AtomicLong ahead = new AtomicLong(Duration.ofDays(365).toMillis());
-    Clock clock =
-        new Clock() {
-          @Override
-          public long nanoTime() {
-            return System.nanoTime();
-          }
-
-          @Override
-          public long wallMillis() {
-            return System.currentTimeMillis() + ahead.get();
-          }
-        };
+    Clock clock = clockThatIs(ahead);
     try (var node = ServiceReplica.builder(config(), till(1)).clock(clock).start()) {
       Instant wrong = node.submit(new Now());
       ahead.set(0);
@@ -366,5 +358,48 @@ final class PlainFieldMistakesTest {
 
       await().until(() -> node.node().snapshotActivity().taken() > 4);
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void aCommandJustAfterAllClocksHaveJumpedGetsTheNewTime() {
+    AtomicLong ahead = new AtomicLong();
+    List<String> addresses = Stream.generate(TestPorts::address).limit(3).toList();
+    List<ServiceReplica<Till, Void>> nodes = new ArrayList<>();
+    try {
+      for (int id = 1; id <= 3; id++) {
+        var config =
+            ServerConfig.builder()
+                .forReplica()
+                .set("cluster.node_id", String.valueOf(id))
+                .set("cluster.initial_cluster", "1=%s,2=%s,3=%s".formatted(addresses.toArray()))
+                .set("cluster.listen_address", addresses.get(id - 1))
+                .set("cluster.db_root_dir", directory.resolve("node-" + id).toString())
+                .set("raft.general_raft_timeout_duration_in_ms", "40s");
+        nodes.add(
+            ServiceReplica.builder(config.build(), till(1)).clock(clockThatIs(ahead)).start());
+      }
+      Instant before = nodes.getFirst().submit(new Now());
+
+      ahead.set(Duration.ofDays(2).toMillis());
+
+      assertThat(nodes.getFirst().submit(new Now())).isAfter(before.plus(Duration.ofDays(1)));
+    } finally {
+      nodes.parallelStream().forEach(ServiceReplica::close);
+    }
+  }
+
+  private static Clock clockThatIs(AtomicLong ahead) {
+    return new Clock() {
+      @Override
+      public long nanoTime() {
+        return System.nanoTime();
+      }
+
+      @Override
+      public long wallMillis() {
+        return System.currentTimeMillis() + ahead.get();
+      }
+    };
   }
 }

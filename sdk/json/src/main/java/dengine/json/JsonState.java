@@ -85,7 +85,7 @@ public final class JsonState<S> {
     try {
       return shape.fieldsOf(state)[index];
     } catch (JsonException unreadable) {
-      return null; // whoever visits the state reports that
+      return null; // the next snapshot or digest reports that
     }
   }
 

@@ -8,12 +8,17 @@ import com.google.gson.JsonParser;
 import dengine.api.QuotaExceededException;
 import dengine.cli.service.ShopNodes.Order;
 import dengine.cli.service.ShopNodes.WhoAmI;
+import dengine.tls.CertificateAuthority;
+import dengine.tls.NodeTls;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -145,6 +150,73 @@ final class ServiceHttpTest {
       assertThatThrownBy(() -> calls.forEach(CompletableFuture::join))
           .hasMessageContaining("share of the quota");
       assertThat(shop.submit(new WhoAmI())).isEmpty();
+    }
+  }
+
+  @Test
+  void eventStreamsAreLimitedAndDoNotBlockRequests() {
+    try (var nodes = new ShopNodes(directory, 1)) {
+      var open = Stream.generate(() -> nodes.open(1, "events?after=0")).limit(64).toList();
+      assertThat(open).allMatch(stream -> stream.statusCode() == 200);
+
+      assertThat(nodes.call(1, "events?after=0", null)).startsWith("429").contains("64 event");
+      open.getFirst().body().close();
+
+      ShopNodes.eventually(
+          () -> {
+            assertThat(nodes.call(1, "commands/Order", TEA)).startsWith("200");
+            assertThat(nodes.open(1, "events?after=0").statusCode()).isEqualTo(200);
+          });
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void requestsInProgressAreLimited() {
+    try (var nodes = new ShopNodes(directory, 1)) {
+      nodes.timersFail.set(false);
+      ShopNodes.eventually(
+          () -> {
+            nodes.engines.get(1).service(nodes.service).submit(new ShopNodes.Remind("slow"));
+            var calls =
+                Stream.generate(() -> nodes.callAsync(1, "commands/WhoAmI", ""))
+                    .limit(150)
+                    .toList();
+            assertThat(calls.stream().map(CompletableFuture::join))
+                .anyMatch(
+                    response -> response.startsWith("429") && response.contains("128 requests"));
+          });
+      ShopNodes.eventually(
+          () -> assertThat(nodes.call(1, "commands/Order", TEA)).startsWith("200"));
+    }
+  }
+
+  @Test
+  void httpIsNoWayAroundClientCertificates() throws IOException {
+    Duration validity = Duration.ofDays(1);
+    Path ca = directory.resolve("ca.crt");
+    Path certificate = directory.resolve("node.crt");
+    Path key = directory.resolve("node.key");
+    CertificateAuthority authority = CertificateAuthority.create("test", validity);
+    authority.own().write(ca, directory.resolve("ca.key"));
+    authority
+        .node("node", List.of("127.0.0.1"), NodeTls.PEER_NAME, validity)
+        .write(certificate, key);
+    String[] settings = {
+      "security.tls.mode",
+      "accept",
+      "security.tls.client_certificates",
+      "true",
+      "security.tls.authority",
+      ca.toString(),
+      "security.tls.certificate",
+      certificate.toString(),
+      "security.tls.key",
+      key.toString()
+    };
+    try (var nodes = new ShopNodes(directory, 1, settings)) {
+      assertThat(nodes.call(1, "commands/Order", TEA)).startsWith("403").contains("certificates");
+      assertThat(nodes.engines.get(1).service(nodes.service).query(new ShopNodes.Count())).isZero();
     }
   }
 }

@@ -24,7 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -117,6 +119,9 @@ final class ShopNodes implements AutoCloseable {
   }
 
   private void remind(Reminder reminder, Context<Ordered> context) {
+    if (reminder.id.equals("slow")) {
+      LockSupport.parkNanos(Duration.ofSeconds(2).toNanos());
+    }
     if (timersFail.get()) {
       throw new IllegalStateException("a bug");
     }
@@ -149,13 +154,21 @@ final class ShopNodes implements AutoCloseable {
   /// @param body null for a GET request
   /// @param headers names and values in turn
   String call(int node, String path, String body, String... headers) {
+    return callAsync(node, path, body, headers).join();
+  }
+
+  CompletableFuture<String> callAsync(int node, String path, String body, String... headers) {
     HttpRequest.Builder request = request(node, path, headers);
     if (body != null) {
       request.POST(HttpRequest.BodyPublishers.ofString(body));
     }
-    HttpResponse<String> response =
-        http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join();
-    return response.statusCode() + " " + response.body();
+    return http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString())
+        .thenApply(response -> response.statusCode() + " " + response.body());
+  }
+
+  /// Returns once the response has begun, and leaves it open.
+  HttpResponse<Stream<String>> open(int node, String path) {
+    return http.sendAsync(request(node, path).build(), HttpResponse.BodyHandlers.ofLines()).join();
   }
 
   /// The first lines of an event stream that are not empty or a comment.
