@@ -89,7 +89,7 @@ final class Members {
     return values;
   }
 
-  /// The values of the fields. Gson skips a field that refers to its owner, so that one is absent.
+  /// The values of the fields. Gson leaves a field absent if it refers to its owner.
   @Nullable Object[] get(Object owner) throws JsonException {
     try {
       return record == null ? getThroughGson(owner) : record.get(owner);
