@@ -49,6 +49,17 @@
       <groupId>io.dengine</groupId>
       <artifactId>dengine-fixtures</artifactId>
     </dependency>
+    <!-- For the nodes of the soak test. -->
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-rocksdb</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-registry-prometheus</artifactId>
+      <scope>runtime</scope>
+    </dependency>
   </dependencies>
 
   <build>

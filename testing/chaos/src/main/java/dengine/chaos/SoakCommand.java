@@ -1,193 +1,258 @@
 package dengine.chaos;
 
 import dengine.api.DEngineException;
+import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ProcessCluster;
-import dengine.chaos.cluster.ProcessFootprint;
-import dengine.chaos.workload.AcknowledgementGaps;
+import dengine.chaos.cluster.ServerLog;
+import dengine.chaos.coordination.PassingClient;
+import dengine.chaos.soak.Resource;
+import dengine.chaos.soak.SoakCluster;
+import dengine.chaos.soak.SoakNode;
+import dengine.chaos.soak.Trend;
+import dengine.chaos.soak.Visits;
 import dengine.chaos.workload.BurstWorkload;
 import dengine.client.GrpcClient;
-import dengine.fixtures.load.ClosedLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.HdrHistogram.Histogram;
-import org.HdrHistogram.SynchronizedHistogram;
+import java.util.stream.LongStream;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// A soak test that runs bursts of load for hours, optionally killing leaders. Without kills, the
-/// leader must not change. With kills, each leader must be replaced. No acknowledged write may be
-/// lost, and the nodes' memory, threads and open files must not grow.
+/// Shows what accumulates in a node over time.
 @Command(
     name = "soak",
     description = {
-      "Bursts of writes for minutes or hours, on their own or with kills of the leader.",
-      "No election without a kill, nothing lost, and no growth of memory, threads and files."
+      "Keys, locks, watches and a service for minutes or hours, with clients that come and go, "
+          + "frequent snapshots, leader changes and new certificates.",
+      "Fails if a node's heap, native memory, threads, open files or disk space keep growing, "
+          + "or if an acknowledged write is lost."
     })
 final class SoakCommand implements Callable<Integer> {
 
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
-  private static final int WRITERS = 200;
-  private static final long STEADY_PAUSE_MILLIS = 10;
-  private static final long SECONDS_DEAD = 5;
+  private static final int WRITERS = 20;
+  private static final int FOOTPRINTS = 120;
 
-  @Option(names = "--seconds", paramLabel = "N", description = "How long the bursts run.")
-  int seconds = 600;
+  /// Each of the steady nodes must have logged these.
+  private static final List<String> REQUIRED_EVENTS =
+      List.of("snapshot-taken", "certificates-renewed");
 
-  @Option(names = "--load", paramLabel = "PERCENT", description = "The part of the time with load.")
-  int load = 70;
+  @Option(names = "--seconds", paramLabel = "N", description = "The length of the run.")
+  int seconds = 3600;
 
   @Option(
-      names = "--kill-every",
+      names = "--load",
+      paramLabel = "PERCENT",
+      description = "The part of the time with bursts of puts.")
+  int load = 30;
+
+  @Option(names = "--pause", paramLabel = "MS", description = "The time between two new clients.")
+  int pauseMillis = 100;
+
+  @Option(
+      names = "--change-every",
       paramLabel = "SECONDS",
-      description = "Time between two kills of the leader; 0 for none.")
-  int killEvery;
+      description = "The time between two leader changes.")
+  int changeEvery = 20;
+
+  @Option(
+      names = "--max-elections",
+      paramLabel = "N",
+      description = "Elections that may occur without a cause, on a busy machine.")
+  int maxElections;
 
   @Option(
       names = "--keys",
       paramLabel = "N",
       description = "Keys that are written, 256 bytes each.")
-  int keys = 100_000;
+  int keys = 10_000;
 
   @Option(names = "--heap", paramLabel = "MIB", description = "Heap of each node.")
-  int heap = 1024;
+  int heap = 256;
 
-  @Option(names = "--seed", paramLabel = "N", description = "Determines the bursts.")
+  @Option(
+      names = "--leak",
+      paramLabel = "RESOURCE",
+      split = ",",
+      description = "Make the nodes leak, so that the run must fail: ${COMPLETION-CANDIDATES}.")
+  List<Resource> leaks = List.of();
+
+  @Option(
+      names = "--seed",
+      paramLabel = "N",
+      description = "Determines the bursts and the clients.")
   long seed = 1;
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    ProcessCluster.Setup setup = ProcessCluster.Setup.fromProperties().withoutProxies();
-    System.out.println("soak: data and logs in " + setup.directory());
-    String memory = "-Xms" + heap + "m -Xmx" + heap + "m";
-    try (ProcessCluster cluster = ProcessCluster.start(setup.withJvmOptions(memory));
-        GrpcClient client = GrpcClient.connect(cluster.endpoints())) {
-      cluster.awaitServing(PATIENCE);
-      return new Run(cluster, client).run() ? 0 : 1;
+  public Integer call() throws Exception {
+    if (seconds < 3 * changeEvery || changeEvery < 1 || load < 1 || load > 100) {
+      System.err.println(
+          "soak: --load must be 1 to 100, and --seconds at least three times --change-every");
+      return CommandLine.ExitCode.USAGE;
+    }
+    try (var cluster =
+        new SoakCluster(heap, Duration.ofSeconds(seconds).dividedBy(FOOTPRINTS), leaks)) {
+      ProcessCluster processes = cluster.processes();
+      processes.awaitServing(SoakCluster.PATIENCE);
+      try (GrpcClient client =
+          processes.client(processes.endpoints()).deadline(Duration.ofSeconds(30)).connect()) {
+        return new Run(cluster, client).run() ? 0 : 1;
+      }
     }
   }
 
   private final class Run {
-
-    private final ProcessCluster cluster;
+    private final SoakCluster cluster;
     private final GrpcClient client;
     private final BurstWorkload bursts;
-    private final AcknowledgementGaps acknowledgements = new AcknowledgementGaps();
-    private final Histogram latencies = new SynchronizedHistogram(3);
-    private final Histogram gaps = new Histogram(3);
-    private final List<ProcessFootprint> footprints = new ArrayList<>();
-    private int kills;
+    private final Visits visits;
+    private final long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    private final List<String> failures = new ArrayList<>();
 
-    Run(ProcessCluster cluster, GrpcClient client) {
+    /// The visits that succeeded, of each kind of client.
+    private final long[] visitors = new long[3];
+
+    private long failedVisits;
+    private long changes;
+    private long elections;
+
+    Run(SoakCluster cluster, GrpcClient client) {
       this.cluster = cluster;
       this.client = client;
       this.bursts = new BurstWorkload(client, WRITERS, Math.max(1, keys / WRITERS), seed);
+      this.visits = new Visits(cluster.processes().endpoints(), cluster.tls());
     }
 
-    boolean run() throws InterruptedException {
-      // From the first write on, while the servers are cold: that is when leaders were lost.
-      long term = term();
-      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-      try (GrpcClient own = GrpcClient.connect(cluster.endpoints());
-          var _ =
-              ClosedLoop.blocking(
-                      1,
-                      Thread.ofPlatform().daemon().name("steady").factory(),
-                      _ -> writeAndPause(own))
-                  .expecting(DEngineException.class)
-                  .start()) {
-        Thread load = Thread.ofPlatform().daemon().name("bursts").start(() -> writeInBursts(end));
-        observe(end);
-        load.join();
-      }
-      List<String> failures = new ArrayList<>(cluster.failures());
-      cluster.awaitAllFollowing(PATIENCE);
-      failures.addAll(bursts.lost(client.withDeadline(Duration.ofMinutes(1))));
-      return report(term() - term, failures);
-    }
-
-    private void writeInBursts(long end) {
+    boolean run() throws Exception {
+      bursts.fill();
+      ExecutorService threads =
+          Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
       try {
-        bursts.fill();
-        bursts.run(load, end);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
+        Future<?> writing =
+            threads.submit(
+                () -> {
+                  bursts.run(load, end);
+                  return null;
+                });
+        Future<?> visiting =
+            threads.submit(
+                () -> {
+                  comeAndGo();
+                  return null;
+                });
+        disturb();
+        writing.get();
+        visiting.get();
+      } finally {
+        threads.shutdownNow();
+      }
+      failures.addAll(cluster.processes().failures());
+      failures.addAll(bursts.lost(client));
+      visits.mismatch().ifPresent(failures::add);
+      for (int node : SoakCluster.STEADY) {
+        judge(node);
+      }
+      return report();
+    }
+
+    private void comeAndGo() throws InterruptedException {
+      SplittableRandom random = new SplittableRandom(seed);
+      for (int kind = 0; end - System.nanoTime() > 0; kind = (kind + 1) % visitors.length) {
+        boolean tidy = random.nextBoolean();
+        try {
+          switch (kind) {
+            case 0 ->
+                PassingClient.visit(cluster.processes().connectForCoordination(), random, tidy);
+            case 1 -> PassingClient.visit(cluster.etcdAddresses(), random, tidy);
+            default -> visits.visit(random, tidy);
+          }
+          visitors[kind]++;
+        } catch (DEngineException duringAChange) {
+          failedVisits++;
+          System.out.println("a client of kind " + kind + " failed: " + duringAChange);
+        }
+        Thread.sleep(pauseMillis);
       }
     }
 
-    /// Kills the leader when it is due, and looks at the nodes before that.
-    private void observe(long end) throws InterruptedException {
-      int every = killEvery == 0 ? 60 : killEvery;
-      while (end - System.nanoTime() > TimeUnit.SECONDS.toNanos(every)) {
-        TimeUnit.SECONDS.sleep(every);
-        ProcessFootprint largest = cluster.largestFootprint();
-        footprints.add(largest);
-        Duration gap = killEvery == 0 ? acknowledgements.takeLongest() : killLeader();
-        gaps.recordValue(gap.toMillis());
-        System.out.printf(
-            "term=%d acknowledged=%d failed=%d longest_gap_ms=%d memory_mib=%d threads=%d"
-                + " files=%d%n",
-            term(),
-            bursts.acknowledged(),
-            bursts.failed(),
-            gap.toMillis(),
-            largest.memoryBytes() >> 20,
-            largest.threads(),
-            largest.files());
+    private void disturb() throws IOException, InterruptedException {
+      while (end - System.nanoTime() > TimeUnit.SECONDS.toNanos(changeEvery)) {
+        long term = term();
+        TimeUnit.SECONDS.sleep(changeEvery);
+        elections += term() - term;
+        cluster.disturb(client.admin());
+        changes++;
       }
-      TimeUnit.NANOSECONDS.sleep(end - System.nanoTime());
-    }
-
-    private Duration killLeader() throws InterruptedException {
-      int leader = cluster.awaitLeader(PATIENCE);
-      acknowledgements.takeLongest();
-      cluster.kill(leader);
-      kills++;
-      TimeUnit.SECONDS.sleep(SECONDS_DEAD);
-      cluster.start(leader);
-      return acknowledgements.takeLongest();
     }
 
     private long term() {
-      return client.leader().orElseThrow().term();
+      return Await.await("a leader", SoakCluster.PATIENCE)
+          .ignoreExceptionsInstanceOf(DEngineException.class)
+          .until(client::leader, Optional::isPresent)
+          .orElseThrow()
+          .term();
     }
 
-    private void writeAndPause(GrpcClient own) throws InterruptedException {
-      long start = System.nanoTime();
-      try {
-        own.put("steady", "small");
-        acknowledgements.acknowledged();
-      } catch (DEngineException failed) {
-        System.out.println("a steady write failed: " + failed);
+    private void judge(int node) throws IOException {
+      StringBuilder summary = new StringBuilder("node=" + node);
+      for (String event : REQUIRED_EVENTS) {
+        int count = cluster.events(node, event).size();
+        summary.append(' ').append(event).append('=').append(count);
+        if (count == 0) {
+          failures.add("node " + node + " never logged " + event);
+        }
       }
-      latencies.recordValue(System.nanoTime() - start);
-      TimeUnit.MILLISECONDS.sleep(STEADY_PAUSE_MILLIS);
+      List<String> lines = cluster.events(node, SoakNode.FOOTPRINT);
+      if (lines.size() < FOOTPRINTS / 2) {
+        failures.add("node " + node + " reported only " + lines.size() + " footprints");
+        return;
+      }
+      for (Resource resource : Resource.values()) {
+        Trend trend =
+            Trend.of(
+                resource,
+                lines.stream().map(line -> ServerLog.number(line, resource.label())).toList());
+        summary.append(' ').append(trend);
+        if (trend.keepsGrowing()) {
+          failures.add("node " + node + " keeps growing: " + trend);
+        }
+      }
+      System.out.println(summary);
     }
 
-    private boolean report(long elections, List<String> failures) {
-      if (killEvery == 0 && elections > 0) {
-        failures.add(elections + " elections, though no leader was killed");
+    private boolean report() {
+      if (elections > maxElections) {
+        failures.add(elections + " elections between the planned leader changes");
       }
-      if (bursts.acknowledged() == 0) {
-        failures.add("nothing was written");
+      if (LongStream.of(visitors).anyMatch(succeeded -> succeeded <= failedVisits / 2)) {
+        failures.add(
+            "%d clients failed, and only %s succeeded"
+                .formatted(failedVisits, Arrays.toString(visitors)));
       }
-      ProcessFootprint.growth(footprints).ifPresent(failures::add);
+      if (bursts.acknowledged() <= keys) {
+        failures.add("no key was overwritten");
+      }
       failures.stream().limit(20).forEach(failure -> System.out.println("FAILURE " + failure));
       System.out.printf(
-          "RESULT soak passed=%s kills=%d elections=%d acknowledged=%d failed=%d p50_ms=%.1f"
-              + " p99_ms=%.1f longest_gap_ms=%d median_gap_ms=%d%n",
+          "RESULT soak passed=%s leader_changes=%d other_elections=%d puts=%d failed_puts=%d"
+              + " clients=%d failed_clients=%d%n",
           failures.isEmpty() ? "yes" : "no",
-          kills,
+          changes,
           elections,
           bursts.acknowledged(),
           bursts.failed(),
-          latencies.getValueAtPercentile(50) / 1e6,
-          latencies.getValueAtPercentile(99) / 1e6,
-          gaps.getMaxValue(),
-          gaps.getValueAtPercentile(50));
+          LongStream.of(visitors).sum(),
+          failedVisits);
       return failures.isEmpty();
     }
   }

@@ -7,6 +7,7 @@ import dengine.tls.TlsMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -19,6 +20,8 @@ public final class ClusterCertificates {
 
   private final Path directory;
 
+  private final CertificateAuthority authority = CertificateAuthority.create("chaos", VALIDITY);
+
   private ClusterCertificates(Path directory) {
     this.directory = directory;
   }
@@ -28,14 +31,23 @@ public final class ClusterCertificates {
     ClusterCertificates made =
         new ClusterCertificates(cluster.data(1).resolveSibling("certificates"));
     Files.createDirectories(made.directory);
-    CertificateAuthority authority = CertificateAuthority.create("chaos", VALIDITY);
-    made.write(authority.own(), "ca");
-    made.write(authority.client("client", VALIDITY), "client");
+    made.write(made.authority.own(), "ca");
+    made.write(made.authority.client("client", VALIDITY), "client");
     for (int node : cluster.nodes()) {
-      List<String> names = List.of(NodeNames.of(node));
-      made.write(authority.node("node", names, NodeTls.PEER_NAME, VALIDITY), "node-" + node);
+      made.renew(node);
     }
     return made;
+  }
+
+  /// Replaces a node's certificate and key.
+  public void renew(int node) throws IOException {
+    write(authority.node("node", List.of(NodeNames.of(node)), NodeTls.PEER_NAME, VALIDITY), "new");
+    for (String suffix : List.of(".key", ".crt")) {
+      Files.move(
+          directory.resolve("new" + suffix),
+          directory.resolve("node-" + node + suffix),
+          StandardCopyOption.ATOMIC_MOVE);
+    }
   }
 
   /// Restarts a cluster so that it takes nothing but TLS, and has its clients connect by it.

@@ -10,6 +10,7 @@ import dengine.api.WatchOptions;
 import dengine.chaos.machine.SystemCommand;
 import dengine.chaos.network.ProxyMesh;
 import dengine.client.GrpcClient;
+import dengine.engine.file.PortableFiles;
 import dengine.fixtures.TestPorts;
 import dengine.fixtures.network.LinkMode;
 import dengine.fixtures.process.Launcher;
@@ -66,7 +67,10 @@ public final class ProcessCluster implements ClusterUnderTest {
   private volatile Optional<TlsFiles> security = Optional.empty();
   private final Queue<String> deaths = new ConcurrentLinkedQueue<>();
   private final Divergences divergences = new Divergences();
-  private final Map<Integer, Path> launchers = new ConcurrentHashMap<>();
+
+  /// By node: describes its process, given the JVM options.
+  private final Map<Integer, Function<String, Launcher>> launchers = new ConcurrentHashMap<>();
+
   private final Set<Integer> onRocksDb = ConcurrentHashMap.newKeySet();
   private final AtomicInteger clients = new AtomicInteger();
   private final Setup setup;
@@ -190,10 +194,8 @@ public final class ProcessCluster implements ClusterUnderTest {
   }
 
   private Launcher launcher(int node, String jvmOptions) {
-    String script = launchers.getOrDefault(node, setup.launcher()).toString();
     Launcher launcher =
-        Launcher.program(script, "server", "--config", config(node).toString())
-            .environment("DENGINE_OPTS", jvmOptions);
+        launchers.getOrDefault(node, script(node, setup.launcher())).apply(jvmOptions);
     // As a variable, the store cannot clash with a table of the given settings.
     return onRocksDb.contains(node)
         ? launcher
@@ -220,7 +222,27 @@ public final class ProcessCluster implements ClusterUnderTest {
   ///
   /// @param launcher the `bin/dengine` of that release
   public void launchWith(int node, Path launcher) {
-    launchers.put(node, launcher.toAbsolutePath());
+    launchers.put(node, script(node, launcher.toAbsolutePath()));
+  }
+
+  /// Makes a node run an application with an embedded engine, from its next start on.
+  ///
+  /// @param main gets the configuration file, and then the given arguments
+  public void launchWith(int node, Class<?> main, List<String> arguments) {
+    String[] all =
+        Stream.concat(Stream.of(config(node).toString()), arguments.stream())
+            .toArray(String[]::new);
+    launchers.put(
+        node,
+        options ->
+            Launcher.java(List.of(options.split(" ", -1)), main.getName(), all)
+                .environment("MALLOC_ARENA_MAX", "2"));
+  }
+
+  private Function<String, Launcher> script(int node, Path script) {
+    return options ->
+        Launcher.program(script.toString(), "server", "--config", config(node).toString())
+            .environment("DENGINE_OPTS", options);
   }
 
   /// Describes a run of the command `dengine` against this cluster.
@@ -295,11 +317,7 @@ public final class ProcessCluster implements ClusterUnderTest {
     if (isRunning(node)) {
       throw new IllegalStateException("node " + node + " runs");
     }
-    try (Stream<Path> all = Files.walk(data(node))) {
-      for (Path file : all.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    }
+    PortableFiles.deleteTree(data(node));
   }
 
   private Path config(int node) {
@@ -563,17 +581,6 @@ public final class ProcessCluster implements ClusterUnderTest {
     if (code.isPresent()) {
       deaths.add("node " + node + " exited on its own with exit code " + code.getAsInt());
     }
-  }
-
-  /// The most that any running node takes, of each kind.
-  public ProcessFootprint largestFootprint() {
-    ProcessFootprint largest = new ProcessFootprint(0, 0, 0);
-    for (ServerProcess server : servers.values()) {
-      if (server.isRunning()) {
-        largest = largest.max(server.footprint());
-      }
-    }
-    return largest;
   }
 
   /// What the threads of all nodes do right now, and the ends of their logs.

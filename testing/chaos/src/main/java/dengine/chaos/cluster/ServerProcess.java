@@ -4,7 +4,6 @@ import dengine.chaos.machine.SystemCommand;
 import dengine.fixtures.process.ChildProcess;
 import dengine.fixtures.process.Launcher;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -132,15 +131,6 @@ final class ServerProcess {
   Duration cpuTime() {
     ChildProcess current = process;
     return current == null ? Duration.ZERO : current.cpuTime();
-  }
-
-  /// What it takes from this machine.
-  ProcessFootprint footprint() {
-    try {
-      return ProcessFootprint.of(pid());
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot look at node " + id, e);
-    }
   }
 
   /// Waits until each thread of a process that got SIGSTOP either has stopped or is inside a system

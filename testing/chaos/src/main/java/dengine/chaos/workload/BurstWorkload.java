@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 /// acknowledged and then lost shows. [#run] belongs to one thread.
 public final class BurstWorkload {
 
-  private static final int LONGEST_BURST_MILLIS = 10_000;
+  private static final int LONGEST_BURST_MILLIS = 2000;
   private static final int KEYS_PER_READ = 1000;
   private static final String PADDING = "x".repeat(240);
 
@@ -56,7 +56,8 @@ public final class BurstWorkload {
       long most = TimeUnit.NANOSECONDS.toMillis(until - System.nanoTime()) + 1;
       int burst = 1 + random.nextInt((int) Math.min(most, LONGEST_BURST_MILLIS));
       loop.run(Duration.ofMillis(burst));
-      TimeUnit.MILLISECONDS.sleep((long) burst * (100 - load) / load);
+      long pause = TimeUnit.MILLISECONDS.toNanos((long) burst * (100 - load) / load);
+      TimeUnit.NANOSECONDS.sleep(Math.min(pause, until - System.nanoTime()));
     }
   }
 

@@ -1,0 +1,143 @@
+package dengine.chaos.soak;
+
+import dengine.api.Admin;
+import dengine.api.DEngineException;
+import dengine.chaos.cluster.Await;
+import dengine.chaos.cluster.ClusterCertificates;
+import dengine.chaos.cluster.MonitoringPort;
+import dengine.chaos.cluster.ProcessCluster;
+import dengine.chaos.cluster.ServerLog;
+import dengine.fixtures.TestPorts;
+import dengine.tls.TlsFiles;
+import dengine.tls.TlsMode;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/// Three [SoakNode]s with TLS, frequent snapshots, and limits that are reached early in a run.
+public final class SoakCluster implements AutoCloseable {
+  /// The nodes that are never restarted. The first has the in-memory store, the second RocksDB.
+  public static final List<Integer> STEADY = List.of(1, 2);
+
+  /// The longest wait for a leader or a node.
+  public static final Duration PATIENCE = Duration.ofMinutes(3);
+
+  private static final int RESTARTED = 3;
+  private static final Duration DOWNTIME = Duration.ofSeconds(5);
+
+  private static final String SETTINGS =
+      """
+      serve_clients = true
+      [raft.snapshot]
+      max_log_entries_before_snapshot = 5000
+      max_age = "20s"
+      retained_log_entries = 100
+      [storage.history]
+      max_versions = 2000
+      [limits]
+      max_data_size = "16MiB"
+      [monitoring]
+      http_address = "%s"
+      """;
+
+  private final ProcessCluster processes;
+  private final ClusterCertificates certificates;
+  private final List<InetSocketAddress> etcdAddresses = new ArrayList<>();
+  private final Map<Integer, MonitoringPort> monitoring = new TreeMap<>();
+  private int turn;
+
+  /// Starts the nodes.
+  ///
+  /// @param interval the time between two footprints
+  public SoakCluster(int heapMib, Duration interval, List<Resource> leaks) throws IOException {
+    // Without the optimizing compiler, whose memory would keep growing for a long time.
+    String options =
+        ("-ea -Xms%1$dm -Xmx%1$dm -XX:+AlwaysPreTouch -XX:+UseSerialGC -XX:TieredStopAtLevel=1"
+                + " -XX:+ExitOnOutOfMemoryError -XX:TrimNativeHeapInterval=5000")
+            .formatted(heapMib);
+    var setup = ProcessCluster.Setup.fromProperties().withoutProxies().withJvmOptions(options);
+    System.out.println("soak: data and logs in " + setup.directory());
+    processes = ProcessCluster.create(setup);
+    certificates = ClusterCertificates.create(processes);
+    for (int node : processes.nodes()) {
+      int port = TestPorts.port();
+      etcdAddresses.add(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+      monitoring.put(node, new MonitoringPort(TestPorts.address()));
+      Stream<String> first = Stream.of("127.0.0.1:" + port, String.valueOf(interval.toMillis()));
+      processes.launchWith(
+          node, SoakNode.class, Stream.concat(first, leaks.stream().map(Resource::name)).toList());
+    }
+    processes.storeOnRocksDb(STEADY.getLast());
+    // This mode also accepts the plaintext of the etcd clients.
+    processes.reconfigure(
+        node ->
+            SETTINGS.formatted(Objects.requireNonNull(monitoring.get(node)).address())
+                + certificates.settings(node, TlsMode.PREFER)
+                + setup.settings());
+    processes.connectBy(Optional.of(certificates.client()));
+    processes.nodes().forEach(processes::start);
+  }
+
+  /// The nodes' processes.
+  public ProcessCluster processes() {
+    return processes;
+  }
+
+  /// The files of a client.
+  public TlsFiles tls() {
+    return certificates.client();
+  }
+
+  /// Where the nodes serve etcd's protocol.
+  public List<InetSocketAddress> etcdAddresses() {
+    return List.copyOf(etcdAddresses);
+  }
+
+  /// Renews the certificates, scrapes the metrics, and moves the leadership to the next node. If
+  /// that is the third node, it is then killed or stopped, and misses enough to need a snapshot.
+  public void disturb(Admin admin) throws IOException, InterruptedException {
+    int next = processes.nodes().get(turn++ % processes.nodes().size());
+    for (int node : processes.nodes()) {
+      certificates.renew(node);
+    }
+    monitoring
+        .values()
+        .forEach(
+            port -> Await.await("metrics", PATIENCE).until(port::metrics, Optional::isPresent));
+    Await.await("node " + next + " to lead", PATIENCE)
+        .ignoreExceptionsInstanceOf(DEngineException.class)
+        .until(
+            () -> {
+              admin.transferLeadership(next);
+              return true;
+            });
+    if (next == RESTARTED) {
+      if (turn % 2 == 0) {
+        processes.kill(next);
+      } else {
+        var _ = processes.stop(next);
+      }
+      Thread.sleep(DOWNTIME);
+      processes.start(next);
+    }
+    processes.awaitAllFollowing(PATIENCE);
+  }
+
+  /// All lines with this `event` that a node has logged.
+  public List<String> events(int node, String event) throws IOException {
+    return new ServerLog(processes.log(node), 0).events(event);
+  }
+
+  @Override
+  public void close() {
+    processes.close();
+  }
+}
