@@ -68,7 +68,8 @@ record ValueType<T>(String permitted, Parser<T> parser, Function<T, String> writ
   /// The parts of a list in one text, as people separate them: by commas, semicolons, blanks or
   /// line ends.
   static List<String> parts(Object raw) throws InvalidValue {
-    String text = text(raw).replaceAll("\\s*=\\s*", "=");
+    // The lookbehind keeps a long run of blanks from being scanned once for each of them.
+    String text = text(raw).replaceAll("(?:(?<!\\s)\\s++)?=\\s*", "=");
     return Stream.of(text.split("[,;\\s]+")).filter(part -> !part.isEmpty()).toList();
   }
 
