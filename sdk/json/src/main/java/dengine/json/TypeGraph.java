@@ -92,7 +92,8 @@ public record TypeGraph(boolean strict, List<Type> types) {
     try {
       var unusedRoot = graph.root();
       for (Type type : graph.types) {
-        Objects.requireNonNull(type.kind);
+        requiredParts(type.kind)
+            .forEach(name -> Objects.requireNonNull(type.parts.get(name), name));
         Objects.requireNonNull(type.name);
         Objects.requireNonNull(type.optional);
         type.parts.keySet().forEach(name -> Objects.requireNonNull(graph.part(type, name)));
@@ -102,6 +103,14 @@ public record TypeGraph(boolean strict, List<Type> types) {
       throw new JsonException("the description of the types is incomplete", incomplete);
     }
     return graph;
+  }
+
+  private static List<String> requiredParts(Kind kind) {
+    return switch (kind) {
+      case OPTIONAL, LIST -> List.of(VALUE);
+      case MAP -> List.of(KEY, VALUE);
+      case SCALAR, ENUM, BYTES, RECORD, VARIANTS -> List.of();
+    };
   }
 
   /// Returns a check of JSON against these types. It cannot know what their constructors reject.
