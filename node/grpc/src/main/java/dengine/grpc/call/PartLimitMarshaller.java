@@ -41,6 +41,9 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type, bo
   /// Beyond [#FREE_PARTS], one more part is allowed for each this many bytes.
   private static final int BYTES_PER_PART = 16;
 
+  /// Protobuf's own limit on nesting. etcd's transactions can contain each other.
+  private static final int MAX_DEPTH = 100;
+
   /// Wraps a service so that its requests are checked.
   public static ServerServiceDefinition around(ServerServiceDefinition service) {
     ServiceDescriptor.Builder descriptor =
@@ -120,7 +123,7 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type, bo
     int maxParts = FREE_PARTS + message.length / BYTES_PER_PART;
     int parts;
     try {
-      parts = parts(CodedInputStream.newInstance(message), type, maxParts);
+      parts = parts(CodedInputStream.newInstance(message), type, maxParts, 0);
     } catch (IOException e) {
       return; // The parser fails at the same place, with a better message.
     }
@@ -142,7 +145,11 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type, bo
   }
 
   /// Counts parts, until there are more than `maxParts`.
-  private static int parts(CodedInputStream in, Descriptor type, int maxParts) throws IOException {
+  private static int parts(CodedInputStream in, Descriptor type, int maxParts, int depth)
+      throws IOException {
+    if (depth > MAX_DEPTH) {
+      throw new IOException("too many levels of nesting");
+    }
     int parts = 0;
     for (int tag = in.readTag(); tag != 0 && parts <= maxParts; tag = in.readTag()) {
       FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
@@ -158,7 +165,7 @@ public record PartLimitMarshaller<T>(Marshaller<T> delegate, Descriptor type, bo
       }
       if (field != null && inner) {
         int limit = in.pushLimit(in.readRawVarint32());
-        int inside = parts(in, field.getMessageType(), maxParts - parts);
+        int inside = parts(in, field.getMessageType(), maxParts - parts, depth + 1);
         if (inside > maxParts - parts) {
           return Integer.MAX_VALUE;
         }
