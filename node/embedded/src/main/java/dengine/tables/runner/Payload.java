@@ -9,7 +9,7 @@ import dengine.tables.state.Keys;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.BufferUnderflowException;
 import java.nio.charset.StandardCharsets;
 
 /// What a [Request] asks for. The first byte tells the kinds apart; no JSON begins with any of
@@ -64,10 +64,16 @@ public sealed interface Payload {
   }
 
   /// Reads what [#encode] has written.
-  static Payload decode(byte[] bytes) {
+  ///
+  /// @throws IOException if the bytes are malformed
+  static Payload decode(byte[] bytes) throws IOException {
     int kind = bytes.length == 0 ? 0 : bytes[0];
     if (EntryCodec.isAboutConsumer(bytes)) {
-      return new OfConsumer(EntryCodec.consumerEntry(bytes));
+      try {
+        return new OfConsumer(EntryCodec.consumerEntry(bytes));
+      } catch (BufferUnderflowException truncated) {
+        throw new IOException("the position of a consumer is truncated", truncated);
+      }
     }
     if (kind == 0x11 || kind == 0x12) {
       return new OfTimer(
@@ -82,8 +88,6 @@ public sealed interface Payload {
       byte[] key = in.readNBytes(in.readUnsignedByte());
       long fingerprint = in.readLong();
       return new Call(in.readAllBytes(), user, key, fingerprint);
-    } catch (IOException truncated) {
-      throw new UncheckedIOException(truncated);
     }
   }
 }

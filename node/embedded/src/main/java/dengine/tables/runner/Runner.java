@@ -10,6 +10,7 @@ import dengine.kv.rows.RowBatch;
 import dengine.tables.guard.Abandoned;
 import dengine.tables.guard.Overrun;
 import dengine.tables.guard.ReplaceableWorker;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -277,12 +278,22 @@ public final class Runner<S, E> {
     } else if (now - request.deadline() >= 0) {
       request.replyTo().accept(Reply.NOT_RUN);
     } else {
-      Payload payload = Payload.decode(request.payload());
-      if (!running.respondsWithoutHandler(request, payload, now)) {
+      Payload payload = payloadOrReject(request);
+      if (payload != null && !running.respondsWithoutHandler(request, payload, now)) {
         run(running, running.call(request, (Payload.Call) payload, now, onAbandoned));
       }
     }
     current = null;
+  }
+
+  private static @Nullable Payload payloadOrReject(Request request) {
+    try {
+      return Payload.decode(request.payload());
+    } catch (IOException malformed) {
+      String why = "the forwarded call is malformed: " + malformed;
+      request.replyTo().accept(new Reply.Rejected(Reply.Reason.INVALID, why));
+      return null;
+    }
   }
 
   private void run(Epoch<S, E> running, HandlerCall<S, E> next) {
