@@ -34,15 +34,20 @@ public final class BoltFile {
   /// many bytes apart. Any page up to this size lies within the window in which it starts.
   private static final int WINDOW_STRIDE = 1 << 30;
 
+  /// Far deeper than any real tree, and far less than the stack holds.
+  private static final int MAX_DEPTH = 64;
+
   private final ByteBuffer[] windows;
+  private final long fileBytes;
   private final int pageSize;
   private final long pages;
   private final long root;
 
-  /// Visited pages, so that a corrupt tree cannot lead in circles.
-  private long visited;
+  /// What a walk may still visit, so that it ends even if pages or elements are shared.
+  private long bytesLeft;
 
-  private BoltFile(ByteBuffer[] windows) {
+  private BoltFile(ByteBuffer[] windows, long fileBytes) {
+    this.fileBytes = fileBytes;
     this.windows = windows;
     ByteBuffer meta = newestMeta(windows[0]);
     this.pageSize = meta.getInt(PageFormat.META_PAGE_SIZE);
@@ -62,7 +67,7 @@ public final class BoltFile {
         long length = Math.min(size - start, Integer.MAX_VALUE);
         windows[i] = channel.map(FileChannel.MapMode.READ_ONLY, start, length);
       }
-      return new BoltFile(windows);
+      return new BoltFile(windows, size);
     }
   }
 
@@ -107,16 +112,18 @@ public final class BoltFile {
   /// @throws CorruptFileException if the file is corrupt
   public void forEach(String bucket, Visitor visitor) {
     ByteBuffer name = StandardCharsets.UTF_8.encode(bucket);
-    visited = 0;
+    bytesLeft = 2 * fileBytes; // a small bucket counts as a value, and again as a page
     try {
       walk(
           page(root),
+          0,
           (key, value, flags) -> {
             if ((flags & PageFormat.BUCKET) != 0 && key.equals(name)) {
               long first = PageFormat.slice(value, 0).getLong(0);
               // A small bucket is a page within the value.
               walk(
                   first == 0 ? PageFormat.slice(value, PageFormat.BUCKET_HEADER) : page(first),
+                  0,
                   (itsKey, itsValue, unused) -> visitor.visit(itsKey, itsValue));
             }
           });
@@ -140,8 +147,8 @@ public final class BoltFile {
     return PageFormat.slice(rest, 0, Math.clamp((1 + further) * pageSize, 0, Integer.MAX_VALUE));
   }
 
-  private void walk(ByteBuffer page, Elements elements) {
-    if (++visited > pages) {
+  private void walk(ByteBuffer page, int depth, Elements elements) {
+    if (depth > MAX_DEPTH) {
       throw new CorruptFileException("its pages form a cycle");
     }
     int flags = page.getShort(Long.BYTES);
@@ -151,19 +158,27 @@ public final class BoltFile {
     }
     for (int i = 0; i < count; i++) {
       ByteBuffer element = PageFormat.slice(page, PageFormat.PAGE_HEADER + i * PageFormat.ELEMENT);
+      spend(PageFormat.ELEMENT);
       if (flags == PageFormat.BRANCH) {
         // Where the key is, its size, and a page.
-        walk(page(element.getLong(2 * Integer.BYTES)), elements);
+        walk(page(element.getLong(2 * Integer.BYTES)), depth + 1, elements);
       } else {
         // Flags, where the key is, its size, and the size of the value after it.
         int position = element.getInt(Integer.BYTES);
         int keySize = element.getInt(2 * Integer.BYTES);
         int valueSize = element.getInt(3 * Integer.BYTES);
-        elements.visit(
-            element.slice(position, keySize),
-            element.slice(position + keySize, valueSize),
-            element.getInt(0));
+        ByteBuffer key = element.slice(position, keySize);
+        ByteBuffer value = element.slice(position + keySize, valueSize);
+        spend((long) keySize + valueSize);
+        elements.visit(key, value, element.getInt(0));
       }
+    }
+  }
+
+  private void spend(long bytes) {
+    bytesLeft -= bytes;
+    if (bytesLeft < 0) {
+      throw new CorruptFileException("its pages form a cycle");
     }
   }
 }
