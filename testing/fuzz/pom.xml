@@ -32,6 +32,22 @@
       <groupId>io.dengine</groupId>
       <artifactId>dengine-storage</artifactId>
     </dependency>
+    <!-- Has the parsers of transactions, exports and etcd's snapshots. The JDK's logging stays. -->
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-cli</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>ch.qos.logback</groupId>
+          <artifactId>logback-classic</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-jdk-platform-logging</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- Has the simulated disk. -->
     <dependency>
       <groupId>io.dengine</groupId>

@@ -1,0 +1,39 @@
+package dengine.machine.typed;
+
+import static dengine.fuzz.Format.requireSame;
+import static dengine.fuzz.Format.utf8;
+
+import dengine.engine.replica.ReplicaFormats;
+import dengine.fuzz.Format;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// The file `OUTCOMES`.
+public final class OutcomeFormats {
+
+  private static final long INCARNATION = 7;
+
+  private OutcomeFormats() {}
+
+  /// Returns the format.
+  public static List<Format> formats() {
+    var sums = new TreeMap<>(Map.of(4L, 5L, 8L, 6L));
+    var seed = new OutcomeRecord(9, 2, 1000, 7, sums, 8, -1, 2000, 1, utf8("1.0"));
+    return List.of(
+        new Format('u', List.of(seed.encode(INCARNATION)), OutcomeFormats::decode)
+            .sealedBy(record -> ReplicaFormats.sealed(INCARNATION, record))
+            .allocates(128 << 10, 0));
+  }
+
+  private static boolean decode(byte[] input) {
+    Optional<byte[]> again = encodedAgain(input);
+    return again.isPresent()
+        && requireSame(again.get(), () -> encodedAgain(again.get()).orElseThrow());
+  }
+
+  private static Optional<byte[]> encodedAgain(byte[] input) {
+    return OutcomeRecord.decode(INCARNATION, input).map(record -> record.encode(INCARNATION));
+  }
+}

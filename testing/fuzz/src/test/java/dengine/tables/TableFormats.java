@@ -1,0 +1,140 @@
+package dengine.tables;
+
+import static dengine.fuzz.Format.requireSame;
+import static dengine.fuzz.Format.texts;
+import static dengine.fuzz.Format.utf8;
+
+import dengine.fuzz.Format;
+import dengine.fuzz.Scratch;
+import dengine.json.RowJson;
+import dengine.json.StoredNames;
+import dengine.json.UnknownComponents;
+import dengine.machine.Service;
+import dengine.machine.Table;
+import dengine.machine.service.ServiceEntry;
+import dengine.tables.runner.Definition;
+import dengine.tables.runner.Payload;
+import dengine.tables.schema.Compatibility;
+import dengine.tables.schema.KeyFormat;
+import dengine.tables.schema.Schema;
+import dengine.tables.schema.StateType;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+
+/// The formats of a transactional service that [TablesTarget] does not cover.
+public final class TableFormats {
+
+  enum Size {
+    SMALL,
+    LARGE
+  }
+
+  record Key(String name, int number, UUID id, Instant time, Size size) {}
+
+  record Item(String name, List<Size> sizes) {}
+
+  record Shop(Table<Key, Item> items) {}
+
+  private static final StateType<?> SHOP =
+      Definition.of(Service.transactional("shop", Shop.class)).state().type();
+  private static final RowJson ROWS = new RowJson(Item.class, StoredNames.UNCHANGED);
+
+  private TableFormats() {}
+
+  /// Returns a forwarded call, the file `SCHEMAS`, a stored schema, a key, and a row with unknown
+  /// components.
+  public static List<Format> formats() throws IOException {
+    Scratch.silence(SchemaFile.class);
+    Scratch file = new Scratch("SCHEMAS");
+    Optional<Path> directory = Optional.of(file.path().getParent());
+    Schema schema = Schema.EMPTY.with(SHOP);
+    new SchemaFile(directory).update("shop", schema);
+    Format.Decoder schemas =
+        input -> {
+          var _ = file.with(input);
+          return !new SchemaFile(directory).services().isEmpty();
+        };
+    KeyFormat keys = SHOP.tables().getFirst().keys();
+    Key key = new Key("a\0b", -1, new UUID(1, 2), Instant.EPOCH, Size.LARGE);
+    return List.of(
+        new Format('p', payloads(), TableFormats::payload)
+            .declares(IOException.class)
+            .allocates(256 << 10, 20),
+        new Format('f', List.of(Files.readAllBytes(file.path())), schemas)
+            .sealedBy(TableFormats::sealed)
+            .allocates(512 << 10, 40),
+        new Format('s', List.of(schema.encode()), TableFormats::compare)
+            .declares(UncheckedIOException.class)
+            .allocates(512 << 10, 500),
+        // The reader of keys declares no single error; these are the ones of its parts.
+        new Format('k', List.of(keys.encode(new byte[0], key)), input -> key(keys, input))
+            .declares(
+                BufferUnderflowException.class,
+                ArithmeticException.class,
+                DateTimeException.class,
+                NullPointerException.class)
+            .allocates(64 << 10, 20),
+        new Format(
+                'u',
+                texts("{\"name\":\"tea\",\"sizes\":[\"SMALL\"],\"later\":{\"a\":[1,\"b\"]}}"),
+                TableFormats::row)
+            .declares(IOException.class)
+            .allocates(512 << 10, 120));
+  }
+
+  private static List<byte[]> payloads() {
+    return Stream.<Payload>of(
+            new Payload.Call(utf8("{\"Buy\":{}}"), "", new byte[0], 0),
+            new Payload.Call(utf8("{\"Buy\":{}}"), "ada", new byte[Payload.KEY_BYTES], 7),
+            new Payload.OfConsumer(new ServiceEntry.AddConsumer("mail", 1)),
+            new Payload.OfConsumer(new ServiceEntry.RemoveConsumer("mail")),
+            new Payload.OfTimer("expiry", true))
+        .map(Payload::encode)
+        .toList();
+  }
+
+  private static boolean payload(byte[] input) throws IOException {
+    Payload payload = Payload.decode(input);
+    return payload instanceof Payload.Call
+        || requireSame(payload, () -> Payload.decode(payload.encode()));
+  }
+
+  private static byte[] sealed(byte[] file) {
+    int end = file.length - Integer.BYTES;
+    if (end >= 0) {
+      CRC32C crc = new CRC32C();
+      crc.update(file, 0, end);
+      ByteBuffer.wrap(file).putInt(end, (int) crc.getValue());
+    }
+    return file;
+  }
+
+  private static boolean compare(byte[] input) {
+    var compatibility = new Compatibility(SHOP, Schema.decode(input));
+    var _ = compatibility.obstacleToCommands();
+    return compatibility.obstacleToStart().isEmpty();
+  }
+
+  private static boolean key(KeyFormat keys, byte[] input) {
+    Key key = (Key) keys.decode(input, 0);
+    return key.name().length() > KeyFormat.MAX_BYTES / 4
+        || requireSame(key, () -> keys.decode(keys.encode(new byte[0], key), 0));
+  }
+
+  private static boolean row(byte[] input) throws IOException {
+    UnknownComponents unknown = new UnknownComponents();
+    Object row = ROWS.decode(input, 0, unknown, true);
+    return requireSame(row, () -> ROWS.decode(ROWS.encode(row, unknown, row), 0, null, false));
+  }
+}
