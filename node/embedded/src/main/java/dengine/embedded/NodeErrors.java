@@ -126,7 +126,8 @@ final class NodeErrors {
   private static String message(NodeException.QuotaExceeded full) {
     return ("the data on node %d has reached its limit for this write:"
             + " %.1f of %.1f MiB; delete data, or raise the limit on all nodes"
-            + " (limits.max_data_size for the key-value store)")
+            + " (limits.max_data_size for the key-value store,"
+            + " which the heap or the disk must also hold)")
         .formatted(
             full.node(),
             full.capacity().usedBytes() / MEBIBYTE,

@@ -137,7 +137,8 @@ public final class ClusterReporter implements AutoCloseable {
         + ": run 'dengine member list' on another member to check that this node still"
         + " belongs to the cluster, and at which address. If all members have moved,"
         + " set the new addresses in cluster.initial_cluster on each node and restart"
-        + " it";
+        + " it. If the members reach each other and the term keeps rising, raise"
+        + " raft.election.election_timeout_min";
   }
 
   @Override

@@ -15,11 +15,12 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/// Chunks share a connection with heartbeats, so they must not queue up on it.
+/// Chunks and entries share a connection with heartbeats and with the checks that it is alive.
 @Timeout(180)
 @Tag("slow")
 final class SlowLinkTest {
@@ -36,21 +37,25 @@ final class SlowLinkTest {
     nodes.stopAll();
   }
 
-  @Test
-  void aLargeTransferCausesNeitherAnElectionNorRepeats() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"true, 24, 2", "false, 12, 1"})
+  void aCatchUpCausesNeitherAnElectionNorRepeats(boolean bySnapshot, int mib, int mibPerSecond)
+      throws IOException {
     try (TcpProxy link = TcpProxy.to(port)) {
       List.of(1, 2, 3).forEach(id -> start(id, link));
       nodes.awaitVoters(3);
       nodes.makeLeader(1);
       nodes.stop(3);
       EmbeddedEngine leader = nodes.get(1);
-      for (int i = 0; i < 24; i++) {
-        leader.client().put(Bytes.of("key" + i), Bytes.of(new byte[MIB]));
+      for (int i = 0; i < 4 * mib; i++) {
+        leader.client().put(Bytes.of("key" + i), Bytes.of(new byte[MIB / 4]));
       }
-      var unused = leader.admin().createSnapshot();
-      link.mode(new LinkMode.Narrow(2 * MIB));
+      if (bySnapshot) {
+        var unused = leader.admin().createSnapshot();
+      }
+      link.mode(new LinkMode.Narrow((long) mibPerSecond * MIB));
       start(3, link);
-      RestartableNodes.eventually(() -> !nodes.get(3).status().history().transfers().isEmpty());
+      RestartableNodes.eventually(() -> nodes.get(3).status().leader() == 1);
       long term = leader.status().term();
 
       nodes.stop(2); // the leader now needs the responses of the node behind the link
@@ -60,8 +65,8 @@ final class SlowLinkTest {
           .failFast(() -> !leader.isLeader() || nodes.get(3).status().leader() != 1)
           .until(() -> nodes.get(3).status().appliedIndex() >= leader.status().commitIndex());
       assertThat(leader.status().term()).isEqualTo(term);
-      // The leader replaces a connection that seems silent, and then sends its chunks again.
-      assertThat(link.counters().forwardBytes()).isLessThan(32 * MIB);
+      // The leader replaces a connection that seems silent, and then sends its data again.
+      assertThat(link.counters().forwardBytes()).isLessThan(4L * mib * MIB / 3);
     }
   }
 

@@ -110,8 +110,12 @@ public final class DataQuota {
 
   /// Records that a write was rejected because this voter is full, and returns the exception.
   public NodeException exceeded(int node, Capacity capacity) {
-    rejection = new Rejection(node, machine.capacity().lastingBytes());
-    return new NodeException.QuotaExceeded(node, capacity);
+    long own = machine.capacity().lastingBytes();
+    rejection = new Rejection(node, own);
+    // A voter that is behind has reported less than it will have to store.
+    boolean isBehind = node != self && capacity.usedBytes() < own;
+    return new NodeException.QuotaExceeded(
+        node, isBehind ? new Capacity(own, capacity.limitBytes()) : capacity);
   }
 
   /// The voters that count as full, in ascending order. The state never quite reaches its limit, so

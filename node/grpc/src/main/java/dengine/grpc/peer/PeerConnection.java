@@ -229,8 +229,9 @@ final class PeerConnection implements Connection {
     public void echoed(byte[] echo) {
       onLoop(
           () -> {
+            // One report for each check, because the receiver measures time by counting them.
+            Capacity capacity = echoAskedAt == 0 ? null : PeerCodec.capacity(echo);
             echoAskedAt = 0;
-            Capacity capacity = PeerCodec.capacity(echo);
             if (capacity != null && !closed) {
               owner.reported(PeerConnection.this, capacity);
             }

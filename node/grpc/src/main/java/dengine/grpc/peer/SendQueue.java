@@ -96,7 +96,9 @@ final class SendQueue {
       return null;
     }
     queuedBytes.addAndGet(-withChunk);
-    return PeerCodec.packet(messages, withChunk, false);
+    // On a narrow link, the regular check waits behind the data for longer than its timeout. These
+    // echoes show meanwhile that the connection is alive.
+    return PeerCodec.packet(messages, withChunk, withChunk >= PACKET_BYTES / 2);
   }
 
   /// Moves messages into a packet until it is full. A single message always fits.
