@@ -10,6 +10,7 @@ import dengine.engine.spi.StateMachine;
 import dengine.kv.command.TransactionCodec;
 import dengine.kv.encoding.EncodedCommand;
 import java.util.List;
+import java.util.Set;
 import org.jetbrains.annotations.ApiStatus;
 
 /// The size limits of requests. They are checked before a command reaches the log. A command in the
@@ -83,6 +84,14 @@ public record Limits(
 
   // The names of these limits in a server's configuration: the user may want to raise them after a
   // rejection.
+  /// The field of a rejection for a revision that the store has not reached. Internal: public for
+  /// the etcd module.
+  @ApiStatus.Internal public static final String REVISION = "revision";
+
+  static final String VALUE_BYTES = "value bytes";
+  static final String EXPECTED_BYTES = "expected bytes";
+  private static final String REQUEST_BYTES = "request bytes";
+
   private static final String KEY_SETTING = " (limits.max_key_size)";
   private static final String VALUE_SETTING = " (limits.max_value_size)";
   private static final String REQUEST_AND_VALUE_SETTINGS =
@@ -168,8 +177,8 @@ public record Limits(
   @SuppressWarnings({"exports", "InvalidBlockTag"})
   public void checkWrite(Bytes key, Expiry expiry, int expectedSize, int valueSize) {
     checkKey(key);
-    checkValue("expected", expectedSize);
-    checkValue("value", valueSize);
+    checkValue(EXPECTED_BYTES, expectedSize);
+    checkValue(VALUE_BYTES, valueSize);
     checkTtl(expiry);
     checkRequest(EncodedCommand.length(key, expiry, expectedSize, valueSize));
   }
@@ -218,6 +227,16 @@ public record Limits(
       bytes += key.length();
     }
     checkRequest(bytes);
+  }
+
+  /// Whether a request was rejected for its size or that of a value. Internal: public for the etcd
+  /// module.
+  @ApiStatus.Internal
+  public static boolean isTooLarge(InvalidRequestException rejection) {
+    return rejection
+        .field()
+        .filter(Set.of(REQUEST_BYTES, VALUE_BYTES, EXPECTED_BYTES)::contains)
+        .isPresent();
   }
 
   /// Checks the prefix and start key of a scan; [Scan] itself checks its limit.
@@ -283,14 +302,14 @@ public record Limits(
     if (size > maxValueBytes) {
       // A configuration whose value limit exceeds its request limit is invalid.
       String settings = size > maxRequestBytes ? REQUEST_AND_VALUE_SETTINGS : VALUE_SETTING;
-      throw new InvalidRequestException(field + " bytes", size, "0 to " + maxValueBytes + settings);
+      throw new InvalidRequestException(field, size, "0 to " + maxValueBytes + settings);
     }
   }
 
   private void checkRequest(long bytes) {
     if (bytes > maxRequestBytes) {
       throw new InvalidRequestException(
-          "request bytes", bytes, "1 to " + maxRequestBytes + REQUEST_SETTING);
+          REQUEST_BYTES, bytes, "1 to " + maxRequestBytes + REQUEST_SETTING);
     }
   }
 

@@ -88,7 +88,7 @@ public final class PastVersions implements RecordVisitor {
     RangeQuery query = collector.query();
     long at = query.revision();
     if (at > revision) {
-      throw new InvalidRequestException("revision", at, "0 to " + revision);
+      throw new InvalidRequestException(Limits.REVISION, at, "0 to " + revision);
     }
     collector.limitWork(ReadBudget.current());
     collector.useCounts(history.counts(), revision);

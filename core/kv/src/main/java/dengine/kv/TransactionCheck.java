@@ -83,13 +83,13 @@ final class TransactionCheck {
     switch (condition) {
       case Condition.OfValue of -> {
         key(of.key());
-        value("expected", of.value());
+        value(Limits.EXPECTED_BYTES, of.value());
       }
       case Condition.OfCounter of -> key(of.key());
       case Condition.OfRange(KeyRange keys, Condition each) -> {
         range(keys);
         if (each instanceof Condition.OfValue of) {
-          value("expected", of.value());
+          value(Limits.EXPECTED_BYTES, of.value());
         }
       }
     }
@@ -103,7 +103,7 @@ final class TransactionCheck {
         case Operation.Get(Bytes key) -> key(key);
         case Operation.Put put -> {
           key(put.key());
-          value("value", put.value());
+          value(Limits.VALUE_BYTES, put.value());
           Limits.checkTtl(TransactionCodec.expiry(put.ttl()));
           add(field, written, put.key());
         }

@@ -187,7 +187,7 @@ final class JointConsensus {
 
   private Next result() {
     if (voters.isEmpty()) {
-      return rejected(new Refusal.WouldLoseQuorum("no voter would be left"));
+      return rejected(Refusal.WouldLoseQuorum.NO_VOTER_LEFT);
     }
     int members = voters.size() + learners.size();
     if (members > Membership.MAX_MEMBERS) {

@@ -185,7 +185,7 @@ final class LeaderLogic {
     }
     readIndex.onTick(leader);
     if (leader.transfer.isPresent() && state.now() >= leader.transfer.get().deadline()) {
-      endTransfer(leader, Optional.of(new Refusal.Invalid("the transfer timed out")));
+      endTransfer(leader, Optional.of(Refusal.Invalid.TRANSFER_TIMED_OUT));
     }
     if (state.now() >= leader.heartbeatDue) {
       leader.heartbeatDue = state.now() + state.options().heartbeatInterval().toNanos();

@@ -21,7 +21,11 @@ public sealed interface Refusal {
   record ChangeInProgress(String what) implements Refusal {}
 
   /// After the change the cluster would have no quorum, or might lose it at once.
-  record WouldLoseQuorum(String why) implements Refusal {}
+  record WouldLoseQuorum(String why) implements Refusal {
+    /// The only such refusal that waiting does not resolve.
+    public static final WouldLoseQuorum NO_VOTER_LEFT =
+        new WouldLoseQuorum("no voter would be left");
+  }
 
   /// The command exceeds the maximum entry size.
   ///
@@ -30,7 +34,10 @@ public sealed interface Refusal {
   record TooLarge(int bytes, int most) implements Refusal {}
 
   /// The request is not possible in this configuration.
-  record Invalid(String why) implements Refusal {}
+  record Invalid(String why) implements Refusal {
+    /// The target of a leadership transfer did not take over in time.
+    public static final Invalid TRANSFER_TIMED_OUT = new Invalid("the transfer timed out");
+  }
 
   /// The node has stopped, for instance because its log failed.
   record Stopped() implements Refusal {}

@@ -25,9 +25,6 @@ final class AdminRetries {
   /// A transfer that times out has paused all requests for an election timeout.
   private static final int MAX_TRANSFERS = 3;
 
-  private static final Refusal NO_VOTER = new Refusal.WouldLoseQuorum("no voter would be left");
-  private static final Refusal TIMED_OUT = new Refusal.Invalid("the transfer timed out");
-
   private final Node node;
   private final Duration deadline;
   private final long start = System.nanoTime();
@@ -48,7 +45,8 @@ final class AdminRetries {
             rejection instanceof Refusal.ChangeInProgress
                 || rejection instanceof Refusal.Transferring
                 || rejection instanceof Refusal.Overloaded
-                || (rejection instanceof Refusal.WouldLoseQuorum && !rejection.equals(NO_VOTER)));
+                || (rejection instanceof Refusal.WouldLoseQuorum
+                    && !rejection.equals(Refusal.WouldLoseQuorum.NO_VOTER_LEFT)));
   }
 
   /// Waits for members that have not reported their version, as after a restart.
@@ -80,7 +78,7 @@ final class AdminRetries {
             },
             rejection ->
                 rejection instanceof Refusal.Transferring
-                    || (rejection.equals(TIMED_OUT)
+                    || (rejection.equals(Refusal.Invalid.TRANSFER_TIMED_OUT)
                         && ++failedTransfers < MAX_TRANSFERS
                         && awaitCaughtUp(to)));
   }

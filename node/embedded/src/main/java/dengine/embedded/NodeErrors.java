@@ -15,6 +15,7 @@ import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
 import dengine.api.ResultUnavailableException;
 import dengine.engine.NodeException;
+import dengine.engine.replica.SupportedVersions;
 import dengine.grpc.call.ResponseUnavailableException;
 import dengine.kv.dedup.EvictedResult;
 import dengine.raft.Refusal;
@@ -138,7 +139,7 @@ final class NodeErrors {
     return switch (rejection) {
       case Refusal.NotLeader(int leader) ->
           new NotLeaderException(leader, leader == 0 ? "" : cluster.address(leader));
-      case Refusal.Overloaded(String limit) when limit.startsWith("cluster version") ->
+      case Refusal.Overloaded(String limit) when limit.startsWith(SupportedVersions.LIMIT) ->
           new ClusterVersionException(limit);
       case Refusal.Overloaded(String limit) ->
           new RateLimitedException("the engine is at its limit " + limit, RETRY_AFTER);

@@ -174,7 +174,7 @@ record StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
 
   private long existing(long revision) {
     if (revision < 0 || revision > store.revision()) {
-      throw new InvalidRequestException("revision", revision, "0 to " + store.revision());
+      throw new InvalidRequestException(Limits.REVISION, revision, "0 to " + store.revision());
     }
     return revision;
   }

@@ -106,9 +106,8 @@ record DEngineProperties(
 
     /// Creates the error for an unusable file, naming its property.
     RuntimeException unusable(TlsFileException cause) {
-      String message = String.valueOf(cause.getMessage());
       for (Map.Entry<String, String> file : byProperty().entrySet()) {
-        if (message.startsWith(Path.of(file.getValue()) + ": ")) {
+        if (cause.isAbout(file.getValue())) {
           return invalid(file.getKey(), file.getValue(), cause);
         }
       }

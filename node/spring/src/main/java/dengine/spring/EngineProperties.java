@@ -2,12 +2,12 @@ package dengine.spring;
 
 import static dengine.spring.DEngineProperties.invalid;
 import static dengine.spring.NodeSettings.DIRECTORY;
-import static dengine.spring.NodeSettings.HTTP_ADDRESS;
 import static dengine.spring.NodeSettings.JOIN;
 import static dengine.spring.NodeSettings.LISTEN_ADDRESS;
 import static dengine.spring.NodeSettings.PATTERN;
 
 import dengine.api.DEngineException;
+import dengine.api.spi.UnusableSettingException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedNode;
 import dengine.embedded.EngineConfig;
@@ -22,7 +22,6 @@ import dengine.tls.TlsFileException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
@@ -121,10 +120,7 @@ final class EngineProperties {
 
   /// The setting of the port or file that could not be opened.
   private static String causeOf(UncheckedIOException failure) {
-    return Stream.of(HTTP_ADDRESS, "security.audit_file")
-        .filter(String.valueOf(failure.getMessage())::contains)
-        .findFirst()
-        .orElse(LISTEN_ADDRESS);
+    return failure instanceof UnusableSettingException named ? named.setting() : LISTEN_ADDRESS;
   }
 
   private MemoryBudget memory() {

@@ -12,6 +12,7 @@ import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import dengine.spring.NodeVariables.NamedFile;
 import dengine.tls.NodeTls;
+import dengine.tls.TlsFileException;
 import dengine.tls.TlsFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ final class NodeSettings {
   static final String LISTEN_ADDRESS = "cluster.listen_address";
   static final String PATTERN = "cluster.member_pattern";
   static final String JOIN = "cluster.join";
-  static final String HTTP_ADDRESS = "monitoring.http_address";
+  private static final String HTTP_ADDRESS = "monitoring.http_address";
 
   private static final String NODE_ID = "cluster.node_id";
   private static final String MEMBERS = "cluster.initial_cluster";
@@ -154,14 +155,13 @@ final class NodeSettings {
     return failure;
   }
 
-  /// The error for a TLS file whose path begins the failure's message.
-  RuntimeException blameFile(RuntimeException failure) {
-    String message = String.valueOf(failure.getMessage());
+  /// The error for a TLS file that is unusable.
+  RuntimeException blameFile(TlsFileException failure) {
     return blame(
         failure,
         given.entrySet().stream()
             .filter(one -> one.getKey().startsWith(TLS))
-            .filter(one -> message.startsWith(one.getValue().value() + ": "))
+            .filter(one -> failure.isAbout(one.getValue().value()))
             .map(Map.Entry::getKey)
             .toArray(String[]::new));
   }

@@ -1,14 +1,20 @@
 package dengine.api;
 
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
 /// Thrown when a request exceeds a limit or is not valid. The same request will fail again.
 public sealed class InvalidRequestException extends RejectedException
     permits PermissionDeniedException, NotFoundException {
 
   private static final long serialVersionUID = 1L;
 
+  private final @Nullable String field;
+
   /// Creates the exception with a message.
   public InvalidRequestException(String message) {
     super(message);
+    this.field = null;
   }
 
   /// Creates an exception whose message names the field, its value and the valid values.
@@ -18,6 +24,13 @@ public sealed class InvalidRequestException extends RejectedException
   /// @param permitted a description of the valid values
   public InvalidRequestException(String field, Object value, String permitted) {
     super(field + " = " + value + ", permitted: " + permitted);
+    this.field = field;
+  }
+
+  /// The name of the invalid field. Empty if the exception is not about one field, or if a server
+  /// has sent it.
+  public Optional<String> field() {
+    return Optional.ofNullable(field);
   }
 
   @Override

@@ -2,6 +2,7 @@ package dengine.api;
 
 import java.time.Duration;
 import java.util.List;
+import org.jetbrains.annotations.ApiStatus;
 
 /// A lease operation for [AsyncClient#lease]. [Leases] has a method for each operation.
 public sealed interface LeaseRequest {
@@ -21,6 +22,13 @@ public sealed interface LeaseRequest {
       if (timeToLive.isNegative() || timeToLive.isZero()) {
         throw new InvalidRequestException("time to live", timeToLive, "above 0");
       }
+    }
+
+    /// How the rejection begins if the id is in use. It has no error code of its own, so this text
+    /// is part of the protocol. Internal: public for the store and the client.
+    @ApiStatus.Internal
+    public static String inUse(long id) {
+      return "there is a lease " + Long.toHexString(id) + " already";
     }
   }
 

@@ -8,11 +8,20 @@ public final class TlsFileException extends IllegalArgumentException {
 
   private static final long serialVersionUID = 1L;
 
+  private final String file;
+
   TlsFileException(Path file, String why) {
     super(file + ": " + why);
+    this.file = file.toString();
   }
 
   TlsFileException(Path file, String why, Throwable cause) {
     super(file + ": " + why, cause);
+    this.file = file.toString();
+  }
+
+  /// Whether this is the unusable file.
+  public boolean isAbout(String path) {
+    return file.equals(Path.of(path).toString());
   }
 }

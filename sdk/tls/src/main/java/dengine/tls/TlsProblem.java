@@ -48,12 +48,15 @@ public enum TlsProblem {
     this.text = text;
   }
 
+  /// How a node's response to a plaintext connection begins. Internal: public for the gRPC module.
+  @ApiStatus.Internal public static final String PLAINTEXT_REJECTED = "this port takes TLS only";
+
   /// Classifies a connection failure.
   ///
   /// @param description the description in the gRPC status
   /// @param cause the cause in the gRPC status
   public static Optional<TlsProblem> of(@Nullable String description, @Nullable Throwable cause) {
-    if (description != null && description.contains("this port takes TLS only")) {
+    if (description != null && description.contains(PLAINTEXT_REJECTED)) {
       return Optional.of(TLS_ONLY);
     }
     List<Throwable> causes =

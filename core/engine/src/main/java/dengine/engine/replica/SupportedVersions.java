@@ -17,6 +17,9 @@ public final class SupportedVersions {
   /// How the limit begins that a node names when it rejects a command for the cluster's version.
   public static final String LIMIT = "cluster version";
 
+  /// How the failure begins with which a node stops if its release is too old for its cluster.
+  public static final String TOO_NEW = "the cluster version is";
+
   /// Version 2 records the cluster version in configurations, and version 3 the cluster's identity.
   private static final int ENGINE = 3;
 
@@ -68,7 +71,8 @@ public final class SupportedVersions {
   public void requireKnown(ClusterVersion version) {
     if (!newest.isAtLeast(version)) {
       throw new StorageException.Inconsistent(
-          ("the cluster version is %s, but this node supports at most %s (release %s);"
+          (TOO_NEW
+                  + " %s, but this node supports at most %s (release %s);"
                   + " upgrade the node or its application")
               .formatted(version, newest, RELEASE));
     }

@@ -332,7 +332,7 @@ public final class LeaseTable {
   private Object grant(long id, long ttl, long time, Keys store) {
     if (live(id, time, store) != null) {
       return new InvalidRequestException(
-          "there is a lease " + Long.toHexString(id) + " already: renew it, or choose another id");
+          LeaseRequest.Grant.inUse(id) + ": renew it, or choose another id");
     }
     Lease lease = new Lease(id, ttl, time + ttl);
     add(lease);

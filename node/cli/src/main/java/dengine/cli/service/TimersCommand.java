@@ -9,6 +9,7 @@ import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
 import dengine.cli.output.Table;
+import dengine.machine.service.PendingTimer;
 import dengine.proto.v1.InterveneRequest;
 import dengine.proto.v1.ListTimersRequest;
 import dengine.proto.v1.TimerPage;
@@ -146,7 +147,7 @@ final class TimersCommand extends ToolCommand {
       } catch (PermissionDeniedException denied) {
         throw denied;
       } catch (InvalidRequestException gone) {
-        if (!all || !String.valueOf(gone.getMessage()).contains("no failed timer")) {
+        if (!all || !String.valueOf(gone.getMessage()).contains(PendingTimer.NOT_FAILED)) {
           throw new CommandException(ExitCode.REJECTED, text(id) + ": " + gone.getMessage());
         }
         context.report(text(id) + ": " + gone.getMessage()); // it has succeeded meanwhile

@@ -1,6 +1,7 @@
 package dengine.operations.http;
 
 import dengine.api.Bytes;
+import dengine.api.spi.UnusableSettingException;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.grpc.server.ConnectionLimit;
 import dengine.server.config.HostPort;
@@ -150,7 +151,8 @@ public final class HttpEndpoints implements AutoCloseable {
     try {
       return new HttpEndpoints(at, certificates);
     } catch (BindException e) {
-      throw new UncheckedIOException(
+      throw new UnusableSettingException(
+          "monitoring.http_address",
           "cannot listen on "
               + at
               + " ("

@@ -4,6 +4,7 @@ import dengine.api.service.CommandRejectedException;
 import dengine.kv.rows.RowBatch;
 import dengine.machine.service.CallContext;
 import dengine.machine.service.Outcome;
+import dengine.machine.service.PendingTimer;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMachine;
 import dengine.machine.service.ServiceMonitor;
@@ -144,7 +145,7 @@ final class Epoch<S, E> {
       case Payload.OfTimer(String timerId, boolean retries) -> {
         TimerRows.Stored failed = timers.find(timerId);
         if (failed == null || failed.failures() == 0) {
-          return new Outcome.Rejected("there is no failed timer with this id");
+          return new Outcome.Rejected(PendingTimer.NOT_FAILED);
         }
         var due = new Timer(timerId, false, clock.atLeast(now), failed.timer().json());
         replaceTimer(timerId, retries ? new TimerRows.Stored(due, failed.failures()) : null);

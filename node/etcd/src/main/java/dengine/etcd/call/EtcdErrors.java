@@ -2,6 +2,7 @@ package dengine.etcd.call;
 
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.ClusterVersionException;
 import dengine.api.CompactedException;
 import dengine.api.DEngineException;
 import dengine.api.EngineStoppedException;
@@ -17,8 +18,10 @@ import dengine.api.SnapshotFailedException;
 import dengine.engine.spi.StorageException;
 import dengine.grpc.call.ResponseUnavailableException;
 import dengine.grpc.call.WireError;
+import dengine.kv.Limits;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.util.Optional;
 
 /// Maps failures to etcd's status codes and messages, which its clients compare.
 public final class EtcdErrors {
@@ -84,7 +87,7 @@ public final class EtcdErrors {
   /// Whether the engine has rejected a request for the value of this field.
   public static boolean isAbout(Throwable failure, String field) {
     return WireError.unwrap(failure) instanceof InvalidRequestException invalid
-        && String.valueOf(invalid.getMessage()).startsWith(field + " = ");
+        && invalid.field().equals(Optional.of(field));
   }
 
   /// A failure with one of etcd's texts.
@@ -117,12 +120,8 @@ public final class EtcdErrors {
       case NotFoundException missing -> missing.isLease() ? leaseNotFound() : keyNotFound();
       case PermissionDeniedException denied ->
           denied.isSignInNeeded() ? invalid("user name is empty") : permissionDenied();
-      case InvalidRequestException unused ->
-          isAbout(failure, "request bytes")
-                  || isAbout(failure, "value bytes")
-                  || isAbout(failure, "expected bytes")
-              ? tooLarge()
-              : error(Status.INVALID_ARGUMENT, message);
+      case InvalidRequestException invalid ->
+          Limits.isTooLarge(invalid) ? tooLarge() : error(Status.INVALID_ARGUMENT, message);
       case QuotaExceededException unused ->
           error(Status.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded");
       case RateLimitedException unused ->
@@ -132,8 +131,7 @@ public final class EtcdErrors {
       case SnapshotFailedException unused -> error(Status.FAILED_PRECONDITION, message);
       case NotLeaderException unused -> error(Status.UNAVAILABLE, "etcdserver: leader changed");
       // No timeout, and no other attempt helps: the caller has to learn what does.
-      case ClusterUnavailableException unused when message.contains("cluster version") ->
-          error(Status.UNAVAILABLE, message);
+      case ClusterVersionException unused -> error(Status.UNAVAILABLE, message);
       // The request took effect, but there is no memory for its response. The code must not invite
       // a retry.
       case OutcomeUnknownException unused

@@ -53,7 +53,7 @@ public record KvService(EtcdContext context) implements KVGrpc.AsyncService {
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
-                    EtcdErrors.isAbout(failure, "revision")
+                    EtcdErrors.isAbout(failure, Limits.REVISION)
                         ? EtcdErrors.futureRevision()
                         : failure));
   }

@@ -1,5 +1,6 @@
 package dengine.grpc.auth;
 
+import dengine.api.spi.UnusableSettingException;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -62,7 +63,8 @@ public final class AuditFile implements AutoCloseable {
       }
       file.out = file.openStream();
     } catch (IOException e) {
-      throw new UncheckedIOException(
+      throw new UnusableSettingException(
+          "security.audit_file",
           "cannot write the audit file %s (%s); choose another security.audit_file"
               .formatted(path, e.getMessage()),
           e);

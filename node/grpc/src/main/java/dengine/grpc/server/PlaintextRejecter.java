@@ -1,5 +1,6 @@
 package dengine.grpc.server;
 
+import dengine.tls.TlsProblem;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
@@ -23,7 +24,7 @@ final class PlaintextRejecter extends SimpleChannelInboundHandler<Http2Frame> {
   private static final int MAX_STREAMS = 100;
   private static final int MAX_HEADER_BYTES = 8 << 10;
   private static final String UNAVAILABLE = "14";
-  private static final String TLS_ONLY = "this port takes TLS only; connect with TLS";
+  private static final String TLS_ONLY = TlsProblem.PLAINTEXT_REJECTED + "; connect with TLS";
 
   /// Puts it behind a handler that is about to pass on what the client has sent.
   static void addAfter(ChannelHandlerContext context) {

@@ -111,8 +111,7 @@ public final class QueryCommand {
 
   /// Only this call knows the number, so a lease that has it is that of an earlier attempt.
   private static ClientCommand<List<LeaseStatus>> grant(long id, Duration timeToLive) {
-    // This rejection has no error code of its own.
-    String exists = "there is a lease " + Long.toHexString(id) + " already";
+    String exists = LeaseRequest.Grant.inUse(id);
     Duration granted = Duration.ofMillis(Math.max(1, timeToLive.toMillis()));
     return plain(new LeaseRequest.Grant(id, timeToLive))
         .doneBefore(

@@ -1,6 +1,7 @@
 package dengine.testkit.simulation.workload;
 
 import dengine.engine.Node;
+import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.StorageException;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
@@ -25,7 +26,7 @@ public final class RollingUpgrade {
   public RollingUpgrade(SimulatedCluster cluster) {
     this(
         cluster,
-        failure -> String.valueOf(failure.getMessage()).startsWith("the cluster version is"));
+        failure -> String.valueOf(failure.getMessage()).startsWith(SupportedVersions.TOO_NEW));
   }
 
   /// @param isTooOld whether a failure says that the node's release can no longer run
