@@ -7,10 +7,12 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dengine.engine.spi.StateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -105,6 +107,19 @@ class ProductTest {
             Module.KV,
             Module.EMBEDDED)
         .check(PRODUCT);
+  }
+
+  @Test
+  void everyWrapperOfAStateMachineForwardsEverything() {
+    // The engine calls only the restore that also has the term, and that one is forwarded.
+    assertThat(Wrappers.omissions(PRODUCT, StateMachine.class))
+        .isEqualTo(
+            Map.of(
+                "GuardedStore", Set.of(),
+                "DeduplicatingMachine", Set.of(),
+                "BuggyStore", Set.of(),
+                "InspectedMachine", Set.of(),
+                "RecordingStateMachine", Set.of("restore/3")));
   }
 
   @Test

@@ -26,7 +26,6 @@ import dengine.api.expiry.Expiry;
 import dengine.engine.spi.StateMachine;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
-import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
 import dengine.kv.TestBatch;
 import dengine.kv.TransactionCommand;
@@ -34,7 +33,6 @@ import dengine.kv.command.LogCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -108,17 +106,7 @@ final class GuardedStoreTest {
   }
 
   @Test
-  void everythingThatAStoreCanDoIsPassedOn() {
-    assertThat(KeyValueStore.class.getMethods())
-        .filteredOn(method -> !Modifier.isStatic(method.getModifiers()))
-        .isNotEmpty()
-        .allSatisfy(
-            method ->
-                assertThat(
-                        GuardedStore.class
-                            .getMethod(method.getName(), method.getParameterTypes())
-                            .getDeclaringClass())
-                    .isEqualTo(GuardedStore.class));
+  void itPrintsAsTheStoreThatItGuards() {
     assertThat(store).hasToString(store.unguarded().toString());
   }
 

@@ -145,6 +145,11 @@ final class InspectedMachine implements StateMachine {
   }
 
   @Override
+  public boolean discard() {
+    return adapter.discard();
+  }
+
+  @Override
   public long nextDeadline() {
     return adapter.nextDeadline();
   }

@@ -131,6 +131,11 @@ final class RecordingStateMachine<M extends StateMachine> implements StateMachin
   }
 
   @Override
+  public boolean mayTakeLong(byte[] command) {
+    return machine.mayTakeLong(withoutSerial(command));
+  }
+
+  @Override
   public boolean neverWaits() {
     return !slow && machine.neverWaits();
   }

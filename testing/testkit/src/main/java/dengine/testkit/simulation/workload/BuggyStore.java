@@ -12,6 +12,7 @@ import dengine.api.Scan;
 import dengine.api.Transaction;
 import dengine.api.Values;
 import dengine.engine.spi.Capacity;
+import dengine.engine.spi.MemoryBudget;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
 import dengine.kv.ExpiryBudget;
@@ -349,6 +350,31 @@ final class BuggyStore implements KeyValueStore {
   @Override
   public List<LeaseStatus> leases() {
     return honest.leases();
+  }
+
+  @Override
+  public int leaseCount() {
+    return honest.leaseCount();
+  }
+
+  @Override
+  public int keysOfLease(long id) {
+    return honest.keysOfLease(id);
+  }
+
+  @Override
+  public Optional<Bytes> firstKeyOfLease(long id, Bytes from) {
+    return honest.firstKeyOfLease(id, from);
+  }
+
+  @Override
+  public void setMemoryBudget(MemoryBudget budget) {
+    honest.setMemoryBudget(budget);
+  }
+
+  @Override
+  public MemoryBudget memoryBudget() {
+    return honest.memoryBudget();
   }
 
   @Override
