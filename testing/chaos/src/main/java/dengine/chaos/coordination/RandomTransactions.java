@@ -8,6 +8,7 @@ import dengine.api.Operation;
 import dengine.api.RangeQuery;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
+import dengine.testkit.simulation.workload.StoreModel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +70,7 @@ record RandomTransactions(SplittableRandom random, List<Entry> seen, long lease)
       return Condition.value(key, comparison, near.map(Entry::value).orElse(Bytes.EMPTY));
     }
     Condition.Counter counter = any(List.of(Condition.Counter.values()));
-    long number = near.map(entry -> StoreModel.counter(entry, counter)).orElse(0L);
+    long number = near.map(entry -> StoreModel.counter(counter, entry)).orElse(0L);
     return new Condition.OfCounter(
         key, counter, comparison, Math.max(0, number + random.nextInt(-1, 2)));
   }

@@ -21,12 +21,15 @@ import dengine.api.WatchEvent;
 import dengine.chaos.cluster.EventStream;
 import dengine.chaos.coordination.Findings.Subject;
 import dengine.chaos.workload.Anomaly;
+import dengine.testkit.simulation.workload.StoreModel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Queue;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -183,8 +186,8 @@ final class TransactionWorkload {
   ///
   /// @param reader the client that read the receipts
   void judge(Coordinator reader, List<KeyValue> receipts) {
-    StoreModel model = new StoreModel(lease);
-    receipts.forEach(receipt -> replay(reader, receipt, model));
+    NavigableMap<Long, StoreModel> states = new TreeMap<>(Map.of(0L, new StoreModel()));
+    receipts.forEach(receipt -> replay(reader, receipt, states));
     for (Attempt left : attempts.values()) {
       findings.require(
           left.client,
@@ -198,12 +201,18 @@ final class TransactionWorkload {
           () -> "rejected although it is valid: " + left);
     }
     for (Read read : reads) {
-      RangeResult due = model.query(read.query, read.result.revision());
+      long current = read.result.revision();
+      long revision = read.query.revision() == 0 ? current : read.query.revision();
+      RangeResult due = states.floorEntry(revision).getValue().query(read.query, current);
       findings.require(
           read.client, read.subject(), due.equals(read.result), () -> read + " instead of " + due);
     }
     for (Stretch seen : stretches) {
-      List<WatchEvent.Change> due = model.changes(WATCHED, seen.after, seen.upTo);
+      List<WatchEvent.Change> due =
+          states.subMap(seen.after, false, seen.upTo, true).values().stream()
+              .flatMap(state -> state.changes().stream())
+              .filter(change -> WATCHED.contains(change.key()))
+              .toList();
       findings.require(
           seen.client,
           Subject.WATCHES,
@@ -212,7 +221,7 @@ final class TransactionWorkload {
     }
   }
 
-  private void replay(Coordinator reader, KeyValue receipt, StoreModel model) {
+  private void replay(Coordinator reader, KeyValue receipt, NavigableMap<Long, StoreModel> states) {
     Attempt attempt = attempts.remove(receipt.key());
     findings.require(
         attempt == null ? reader : attempt.client,
@@ -220,7 +229,10 @@ final class TransactionWorkload {
         attempt != null && receipt.version() == 1,
         () -> "applied more often than sent: " + receipt);
     if (attempt != null) {
-      TransactionResult due = model.apply(attempt.transaction, receipt.createRevision());
+      StoreModel.Outcome next =
+          states.lastEntry().getValue().commit(attempt.transaction, receipt.createRevision(), 0);
+      states.put(receipt.createRevision(), next.state());
+      TransactionResult due = next.result();
       boolean unknown =
           attempt.outcome instanceof DEngineException
               && !(attempt.outcome instanceof RejectedException);

@@ -9,12 +9,9 @@ import dengine.engine.identity.Gatekeeper;
 import dengine.engine.spi.Transport;
 import dengine.raft.Membership;
 import dengine.raft.Message;
-import dengine.testkit.simulation.machine.InvariantChecker;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
-import dengine.testkit.simulation.machine.SimulatedNetwork;
 import dengine.testkit.simulation.machine.SystemUnderTest;
-import dengine.testkit.simulation.scenario.Coverage;
 import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.RunParameters;
 import dengine.testkit.simulation.scenario.RunPlan;
@@ -24,7 +21,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
@@ -67,14 +63,8 @@ final class Deployment implements SystemUnderTest.Workload {
       EventScheduler scheduler,
       Random random) {
     this.name = name;
-    var coverage = new Coverage();
-    var checker = new InvariantChecker(random, coverage);
-    checker.ignoreDisks();
-    checker.ignoreSnapshots();
-    var network = new SimulatedNetwork(scheduler, random, parameters);
-    simulated =
-        new SimulatedCluster(
-            plan, parameters, scheduler, random, coverage, checker, network, new TreeMap<>());
+    simulated = SimulatedClusters.create(plan, parameters, scheduler, random);
+    simulated.checker().ignoreSnapshots();
     for (int id = 1; id <= parameters.nodes(); id++) {
       simulated.machines().put(id, new SimulatedMachine(simulated, this, id));
     }

@@ -15,12 +15,9 @@ import dengine.raft.Membership;
 import dengine.raft.MembershipChange;
 import dengine.server.config.HostPort;
 import dengine.server.config.ServerConfig;
-import dengine.testkit.simulation.machine.InvariantChecker;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
-import dengine.testkit.simulation.machine.SimulatedNetwork;
 import dengine.testkit.simulation.machine.SystemUnderTest;
-import dengine.testkit.simulation.scenario.Coverage;
 import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.FaultKind;
 import dengine.testkit.simulation.scenario.RunParameters;
@@ -114,17 +111,8 @@ final class OrdinalCluster implements SystemUnderTest.Workload {
     this.random = new Random(seed);
     RunPlan plan =
         RunPlan.of(seed).nodes(3).without(FaultKind.TIGHT_LIMITS).without(FaultKind.NARROW_LINKS);
-    RunParameters parameters;
-    do {
-      parameters = RunParameters.random(random, plan);
-    } while (parameters.learners() > 0 || !parameters.losesPower());
-    var coverage = new Coverage();
-    var checker = new InvariantChecker(random, coverage);
-    checker.ignoreDisks();
-    var network = new SimulatedNetwork(scheduler, random, parameters);
-    simulated =
-        new SimulatedCluster(
-            plan, parameters, scheduler, random, coverage, checker, network, new TreeMap<>());
+    RunParameters parameters = SimulatedClusters.parameters(random, plan);
+    simulated = SimulatedClusters.create(plan, parameters, scheduler, random);
     IDS.forEach(id -> simulated.machines().put(id, new SimulatedMachine(simulated, this, id)));
     begin();
   }

@@ -1,6 +1,7 @@
 package dengine.testkit.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.embedded.EmbeddedEngine;
@@ -8,19 +9,14 @@ import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Node;
 import dengine.engine.spi.Placement;
-import dengine.testkit.simulation.machine.InvariantChecker;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
-import dengine.testkit.simulation.machine.SimulatedNetwork;
 import dengine.testkit.simulation.machine.SystemUnderTest;
-import dengine.testkit.simulation.scenario.Coverage;
 import dengine.testkit.simulation.scenario.EventScheduler;
-import dengine.testkit.simulation.scenario.FaultKind;
 import dengine.testkit.simulation.scenario.RunParameters;
 import dengine.testkit.simulation.scenario.RunPlan;
 import java.util.List;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /// Simulated voters with priorities and a steady writer. It has only the faults that a test causes.
@@ -49,22 +45,10 @@ final class PlacedCluster implements SystemUnderTest.Workload {
 
   PlacedCluster(long seed, int... priorities) {
     this.priorities = priorities.clone();
-    RunPlan plan = RunPlan.of(seed).nodes(priorities.length);
-    for (FaultKind kind : FaultKind.values()) {
-      plan = plan.without(kind);
-    }
+    RunPlan plan = SimulatedClusters.withoutFaults(RunPlan.of(seed).nodes(priorities.length));
     Random random = new Random(seed);
-    RunParameters parameters;
-    do {
-      parameters = RunParameters.random(random, plan).healed();
-    } while (parameters.learners() > 0 || !parameters.losesPower());
-    var coverage = new Coverage();
-    var checker = new InvariantChecker(random, coverage);
-    checker.ignoreDisks();
-    var network = new SimulatedNetwork(scheduler, random, parameters);
-    simulated =
-        new SimulatedCluster(
-            plan, parameters, scheduler, random, coverage, checker, network, new TreeMap<>());
+    RunParameters parameters = SimulatedClusters.parameters(random, plan).healed();
+    simulated = SimulatedClusters.create(plan, parameters, scheduler, random);
     for (int id = 1; id <= priorities.length; id++) {
       simulated.machines().put(id, new SimulatedMachine(simulated, this, id));
     }

@@ -4,19 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.engine.Node;
 import dengine.engine.spi.StorageEngine;
-import dengine.testkit.simulation.machine.InvariantChecker;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
-import dengine.testkit.simulation.machine.SimulatedNetwork;
 import dengine.testkit.simulation.machine.SystemUnderTest;
-import dengine.testkit.simulation.scenario.Coverage;
 import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.FaultKind;
 import dengine.testkit.simulation.scenario.RunParameters;
 import dengine.testkit.simulation.scenario.RunPlan;
 import java.util.List;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -35,23 +31,15 @@ abstract class ScriptedCluster implements SystemUnderTest.Workload {
   ///
   /// @param powerCuts whether a crash may lose unsynced data
   ScriptedCluster(long seed, boolean powerCuts) {
-    RunPlan plan = RunPlan.of(seed).nodes(3).blind();
-    for (FaultKind kind : FaultKind.values()) {
-      plan = powerCuts && kind == FaultKind.POWER_CUTS ? plan : plan.without(kind);
-    }
+    RunPlan all = RunPlan.of(seed).nodes(3).blind();
+    RunPlan plan =
+        powerCuts
+            ? SimulatedClusters.withoutFaults(all, FaultKind.POWER_CUTS)
+            : SimulatedClusters.withoutFaults(all);
     random = new Random(seed);
-    RunParameters parameters;
-    do {
-      parameters = RunParameters.random(random, plan).healed();
-    } while (parameters.learners() > 0 || !parameters.losesPower());
-    var coverage = new Coverage();
-    var checker = new InvariantChecker(random, coverage);
-    checker.ignoreDisks();
-    checker.ignoreSnapshots();
-    var network = new SimulatedNetwork(scheduler, random, parameters);
-    simulated =
-        new SimulatedCluster(
-            plan, parameters, scheduler, random, coverage, checker, network, new TreeMap<>());
+    RunParameters parameters = SimulatedClusters.parameters(random, plan).healed();
+    simulated = SimulatedClusters.create(plan, parameters, scheduler, random);
+    simulated.checker().ignoreSnapshots();
   }
 
   /// Starts the nodes, and makes node 1 the leader.

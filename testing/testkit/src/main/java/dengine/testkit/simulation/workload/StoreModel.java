@@ -6,33 +6,39 @@ import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
 import dengine.api.Operation;
+import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
+import dengine.api.WatchEvent;
 import dengine.api.expiry.Expiry;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// A reference implementation of writes and transactions, for keys that do not expire within a run.
-/// An instance is the state after one revision, and never changes once [#commit] has returned it.
-final class StoreModel {
+/// A reference implementation of transactions and queries, for keys that do not expire within a
+/// run. It shares no logic with the store. An instance is the state after one revision, and never
+/// changes once [#commit] has returned it.
+public final class StoreModel {
 
   /// @param deadline cluster time at which the key expires; 0 for none
   private record Stored(Entry entry, long deadline) {}
 
   /// A transaction's result, and the state after it.
-  record Outcome(TransactionResult result, StoreModel state) {}
+  public record Outcome(TransactionResult result, StoreModel state) {}
 
   private final SortedMap<Bytes, Stored> keys;
   private final long revision;
   private final long time;
+  private final List<WatchEvent.Change> changes = new ArrayList<>();
 
-  StoreModel() {
+  /// An empty store.
+  public StoreModel() {
     this(new TreeMap<>(), 0, 0);
   }
 
@@ -42,9 +48,25 @@ final class StoreModel {
     this.time = time;
   }
 
-  Outcome commit(Transaction transaction, long atRevision, long atTime) {
+  /// Applies the next transaction.
+  public Outcome commit(Transaction transaction, long atRevision, long atTime) {
     StoreModel next = new StoreModel(new TreeMap<>(keys), atRevision, atTime);
     return new Outcome(next.run(transaction, this), next);
+  }
+
+  /// What the transaction that led to this state has changed.
+  public List<WatchEvent.Change> changes() {
+    return List.copyOf(changes);
+  }
+
+  /// The result of a query in the order of the keys, or its reverse.
+  ///
+  /// @param current the revision of the response
+  public RangeResult query(RangeQuery query, long current) {
+    List<Entry> all = entries(query.keys());
+    int limit = query.limit() == 0 ? all.size() : Math.min(query.limit(), all.size());
+    List<Entry> first = (query.descending() ? all.reversed() : all).subList(0, limit);
+    return new RangeResult(current, first, all.size(), limit < all.size());
   }
 
   List<Entry> entries(KeyRange range) {
@@ -72,15 +94,12 @@ final class StoreModel {
         case Operation.Put put -> write(put.key(), put.value(), put.ttl());
         case Operation.Touch touch ->
             find(touch.key()).ifPresent(old -> write(old.key(), old.value(), touch.ttl()));
-        case Operation.Delete delete -> keys.remove(delete.key());
+        case Operation.Delete delete -> find(delete.key()).ifPresent(this::delete);
         case Operation.Get get -> found.add(find(get.key()).map(Entry::keyValue));
-        case Operation.Query query -> {
-          List<Entry> entries = entries(query.query().keys());
-          ranges.add(new RangeResult(revision, entries, entries.size(), false));
-        }
+        case Operation.Query query -> ranges.add(query(query.query(), revision));
         case Operation.DeleteRange range -> {
           removed.add((long) entries(range.keys()).size());
-          keys.keySet().removeIf(range.keys()::contains);
+          entries(range.keys()).forEach(this::delete);
         }
         case Operation.Nested inner -> nested.add(run(inner.transaction(), before));
       }
@@ -88,7 +107,13 @@ final class StoreModel {
     return new TransactionResult(succeeded, revision, found, ranges, removed, nested);
   }
 
+  private void delete(Entry entry) {
+    keys.remove(entry.key());
+    changes.add(new WatchEvent.Delete(revision, entry.key(), Optional.empty(), false));
+  }
+
   private void write(Bytes key, Bytes value, Optional<Duration> ttl) {
+    changes.add(new WatchEvent.Put(revision, key, value, Optional.empty()));
     Optional<Entry> old = find(key);
     KeyValue written =
         new KeyValue(
@@ -115,10 +140,14 @@ final class StoreModel {
   private boolean holds(Condition condition, Optional<Entry> entry) {
     return switch (condition) {
       case Condition.OfValue of ->
-          entry.isPresent() && of.comparison().accepts(entry.get().value().compareTo(of.value()));
+          entry.isPresent()
+              && is(
+                  of.comparison(),
+                  Arrays.compareUnsigned(
+                      entry.get().value().unsafeArray(), of.value().unsafeArray()));
       case Condition.OfCounter of -> {
         long actual = entry.map(found -> counter(of.counter(), found)).orElse(0L);
-        yield of.comparison().accepts(Long.compare(actual, of.number()));
+        yield is(of.comparison(), Long.compare(actual, of.number()));
       }
       case Condition.OfRange range -> {
         List<Entry> all = entries(range.keys());
@@ -129,7 +158,17 @@ final class StoreModel {
     };
   }
 
-  private static long counter(Condition.Counter counter, Entry entry) {
+  private static boolean is(Condition.Comparison comparison, int order) {
+    return switch (comparison) {
+      case EQUAL -> order == 0;
+      case NOT_EQUAL -> order != 0;
+      case GREATER -> order > 0;
+      case LESS -> order < 0;
+    };
+  }
+
+  /// A number that the store keeps about a key.
+  public static long counter(Condition.Counter counter, Entry entry) {
     return switch (counter) {
       case VERSION -> entry.keyValue().version();
       case CREATE_REVISION -> entry.keyValue().createRevision();
