@@ -7,7 +7,6 @@ import dengine.bench.etcd.ScaleCommand;
 import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Report;
 import dengine.bench.suite.EmbeddedThroughput;
-import dengine.bench.suite.FailoverCommand;
 import dengine.bench.suite.HeapUsage;
 import dengine.bench.suite.RestartCommand;
 import dengine.bench.suite.ServerThroughput;
@@ -37,7 +36,6 @@ import picocli.CommandLine.ScopeType;
       HistoryCommand.class,
       ScaleCommand.class,
       TablesCommand.class,
-      FailoverCommand.class,
       RestartCommand.class
     })
 public final class BenchMain {

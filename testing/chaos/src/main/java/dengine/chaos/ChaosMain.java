@@ -18,7 +18,7 @@ import picocli.CommandLine.ScopeType;
     scope = ScopeType.INHERIT,
     showDefaultValues = true,
     synopsisSubcommandLabel = "COMMAND",
-    footer = {"", "For the benchmarks failover and restart, see testing/bench/run --help."},
+    footer = {"", "For the benchmark restart, see testing/bench/run --help."},
     subcommands = {
       ChaosCommand.class,
       MemoryCommand.class,

@@ -8,6 +8,7 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Persistence;
+import dengine.engine.file.PortableFiles;
 import dengine.fixtures.TestPorts;
 import dengine.fixtures.load.ClosedLoop;
 import dengine.fixtures.process.ChildProcess;
@@ -18,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -167,14 +167,6 @@ public final class BenchCluster implements AutoCloseable {
     leader.close();
     others.forEach(EmbeddedEngine::close);
     children.forEach(ChildProcess::close);
-    delete(dir);
-  }
-
-  public static void delete(Path dir) throws IOException {
-    try (Stream<Path> files = Files.walk(dir)) {
-      for (Path path : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
-    }
+    PortableFiles.deleteTree(dir);
   }
 }

@@ -3,6 +3,7 @@ package dengine.bench.cluster;
 import dengine.bench.cluster.BenchCluster.Durability;
 import dengine.bench.measure.BenchOptions;
 import dengine.embedded.EmbeddedEngine;
+import dengine.engine.file.PortableFiles;
 import dengine.fixtures.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,6 +52,6 @@ public final class InProcessCluster implements AutoCloseable {
   @Override
   public void close() throws IOException {
     nodes.forEach(EmbeddedEngine::close);
-    BenchCluster.delete(dir);
+    PortableFiles.deleteTree(dir);
   }
 }

@@ -6,6 +6,7 @@ import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Latencies;
 import dengine.bench.measure.Report;
 import dengine.embedded.EmbeddedEngine;
+import dengine.engine.file.PortableFiles;
 import dengine.fixtures.process.ChildProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +36,7 @@ final class StartupTime {
       engine.waitReady(BenchCluster.PATIENCE);
       return System.nanoTime() - start;
     } finally {
-      BenchCluster.delete(dir);
+      PortableFiles.deleteTree(dir);
     }
   }
 
@@ -48,7 +49,7 @@ final class StartupTime {
       childProcess.awaitExit();
       return nanos;
     } finally {
-      BenchCluster.delete(dir);
+      PortableFiles.deleteTree(dir);
     }
   }
 

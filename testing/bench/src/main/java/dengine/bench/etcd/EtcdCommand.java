@@ -1,11 +1,11 @@
 package dengine.bench.etcd;
 
 import com.google.protobuf.ByteString;
-import dengine.bench.cluster.BenchCluster;
 import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Payload;
 import dengine.bench.measure.Report;
 import dengine.bench.suite.ServerThroughput;
+import dengine.engine.file.PortableFiles;
 import dengine.fixtures.load.ClosedLoop;
 import dengine.fixtures.process.Launcher;
 import io.grpc.Channel;
@@ -154,6 +154,9 @@ public final class EtcdCommand implements Callable<Integer> {
       description = "Compare with this bin/dengine instead of etcd.")
   String baseline = "";
 
+  @Option(names = "--native-client", description = "`failover` writes through GrpcClient.")
+  boolean nativeClient;
+
   /// For picocli.
   public EtcdCommand() {}
 
@@ -226,7 +229,7 @@ public final class EtcdCommand implements Callable<Integer> {
       }
     }
     // After a failure the logs stay.
-    BenchCluster.delete(directory);
+    PortableFiles.deleteTree(directory);
   }
 
   private static void prepare(ServerCluster cluster, boolean warmUp) throws InterruptedException {
@@ -266,7 +269,7 @@ public final class EtcdCommand implements Callable<Integer> {
       case GROWTH -> data(clusters, List.of(largestSize / 10, largestSize));
       case TLS -> throw new IllegalArgumentException("TLS starts its own clusters");
       case LEASE -> leases(clusters);
-      case FAILOVER -> RecoveryTimes.failover(clusters, options.slots());
+      case FAILOVER -> RecoveryTimes.failover(clusters, options.slots(), nativeClient);
       case RECOVERY -> RecoveryTimes.recovery(clusters, keys);
       case TRANSFER -> RecoveryTimes.transfer(clusters, transferSize);
       case SUSTAINED -> sustained.unary(clusters);

@@ -2,13 +2,13 @@ package dengine.bench.etcd;
 
 import dengine.api.KeyRange;
 import dengine.api.RangeQuery;
-import dengine.bench.cluster.BenchCluster;
 import dengine.bench.etcd.ServerProgram.Dengine;
 import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Comparison;
 import dengine.bench.measure.Payload;
 import dengine.bench.measure.Sample;
 import dengine.client.GrpcClient;
+import dengine.engine.file.PortableFiles;
 import dengine.fixtures.load.ClosedLoop;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ public final class HistoryCommand implements Callable<Integer> {
         case GROWTH -> growth(directory);
       }
       // After a failure, the logs stay.
-      BenchCluster.delete(directory);
+      PortableFiles.deleteTree(directory);
     }
     return 0;
   }

@@ -25,16 +25,28 @@ final class RecoveryTimes {
   private RecoveryTimes() {}
 
   /// Kills the leader, writes at another node, and restarts the first one. Prints the medians.
-  static void failover(ClusterPair clusters, int kills) throws Exception {
+  ///
+  /// @param nativeClient whether d-engine gets its write from a `GrpcClient`
+  static void failover(ClusterPair clusters, int kills, boolean nativeClient) throws Exception {
     clusters.inTurns(
         cluster -> {
           double[] gaps = new double[kills];
           double[] starts = new double[kills];
           for (int i = 0; i < kills; i++) {
             int leader = cluster.leader();
+            Runnable write =
+                nativeClient && cluster.isDengine()
+                    ? () -> cluster.client().put("failover", "")
+                    : () ->
+                        await(
+                            cluster,
+                            (leader + 1) % cluster.size(),
+                            ServerCluster.PATIENCE,
+                            at -> at.put(0));
+            write.run(); // connects
             long killed = System.nanoTime();
             cluster.kill(leader);
-            await(cluster, (leader + 1) % cluster.size(), ServerCluster.PATIENCE, at -> at.put(0));
+            write.run();
             gaps[i] = secondsSince(killed);
             starts[i] = secondsToRestart(cluster, leader, ServerCluster.PATIENCE);
           }

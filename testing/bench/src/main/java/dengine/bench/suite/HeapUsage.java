@@ -8,6 +8,7 @@ import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Comparison;
 import dengine.bench.measure.Report;
 import dengine.bench.measure.StoreLoads;
+import dengine.engine.file.PortableFiles;
 import dengine.fixtures.process.ChildProcess;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -39,7 +40,7 @@ public final class HeapUsage {
     String time = options.measuredTime().toString();
     double[] ours = pauses(dir.resolve("engine.log"), "engine", time, dir.toString());
     double[] objects = pauses(dir.resolve("objects.log"), "objects", time);
-    BenchCluster.delete(dir);
+    PortableFiles.deleteTree(dir);
     report.add(
         "longest of %.0f G1 pauses under updates, 1 M keys, 2 GiB heap".formatted(ours[1]),
         ours[0],

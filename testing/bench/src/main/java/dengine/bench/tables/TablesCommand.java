@@ -7,6 +7,7 @@ import dengine.bench.measure.Comparison;
 import dengine.bench.measure.Report;
 import dengine.bench.measure.Sample;
 import dengine.client.ReplicaClient;
+import dengine.engine.file.PortableFiles;
 import dengine.fixtures.TestPorts;
 import dengine.fixtures.load.ClosedLoop;
 import dengine.fixtures.process.Launcher;
@@ -93,7 +94,7 @@ public final class TablesCommand implements Callable<Integer> {
           case QUEUE -> queue(directory);
         }
       } finally {
-        BenchCluster.delete(directory);
+        PortableFiles.deleteTree(directory);
       }
     }
     report.finish(null);

@@ -1,7 +1,7 @@
 package dengine.bench.peers;
 
-import dengine.bench.cluster.BenchCluster;
 import dengine.bench.peers.nodes.Side;
+import dengine.engine.file.PortableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +59,7 @@ final class Workspace implements AutoCloseable {
     processes.forEach(SideProcess::kill);
     for (Path directory : directories) {
       try {
-        BenchCluster.delete(directory);
+        PortableFiles.deleteTree(directory);
       } catch (IOException failure) {
         System.err.println("peers: could not remove " + directory + ": " + failure);
       }
