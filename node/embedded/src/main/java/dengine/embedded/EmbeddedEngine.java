@@ -9,7 +9,7 @@ import dengine.engine.spi.Placement;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
 import dengine.kv.KeyValueStore;
 import dengine.kv.access.CallerAware;
 import dengine.kv.access.GuardedStore;
@@ -61,7 +61,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   private final StoreService service;
   private final EmbeddedClient client;
   private final TableServices tables;
-  private final List<RemoteService> remoteCallers;
+  private final List<ReplicatedService> remoteCallers;
 
   EmbeddedEngine(
       NodeHost host, GuardedStore store, AccessGate gate, Watches watches, TableContents services) {
@@ -114,7 +114,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   }
 
   @Override
-  List<RemoteService> remoteCallers() {
+  List<ReplicatedService> remoteCallers() {
     return remoteCallers;
   }
 
@@ -220,7 +220,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   /// @hidden
   @ApiStatus.Internal
   @SuppressWarnings({"InvalidBlockTag", "exports"})
-  public List<RemoteService> remoteServices() {
+  public List<ReplicatedService> remoteServices() {
     return remoteCallers;
   }
 

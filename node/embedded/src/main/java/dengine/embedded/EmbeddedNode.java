@@ -6,7 +6,7 @@ import dengine.api.Lifecycle;
 import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeStatus;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
 import dengine.machine.service.ServiceTypes;
 import dengine.operations.ShutdownHook;
 import dengine.operations.console.StoreAccess;
@@ -44,7 +44,7 @@ public abstract class EmbeddedNode implements AutoCloseable {
   }
 
   /// Like [#keys], for its services.
-  List<RemoteService> remoteCallers() {
+  List<ReplicatedService> remoteCallers() {
     return List.of();
   }
 

@@ -9,7 +9,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.ReadPolicy;
 import dengine.engine.Node;
 import dengine.engine.spi.Execution;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
 import dengine.grpc.service.ServiceInspector;
 import dengine.json.TypeGraph;
 import dengine.kv.request.Futures;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// A local call waits for a leader until its deadline. A remote caller is better served by another
 /// node, because this one may be partitioned. So a node without a leader rejects new calls, and
 /// gives up the pending ones that the caller can retry.
-final class RemoteCallers implements RemoteService {
+final class RemoteCallers implements ReplicatedService {
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /// A larger request is not parsed on the network's thread, which may also carry heartbeats.

@@ -12,7 +12,7 @@ import dengine.engine.spi.Execution;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
 import dengine.kv.request.Futures;
 import dengine.machine.Service;
 import dengine.machine.service.EventCursor;
@@ -63,9 +63,9 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
   private final RunningService<S, E> service;
   private final Replica<ServiceMachine<S, E>, ServiceEntry, Outcome> replica;
-  private final RemoteService remote;
+  private final ReplicatedService remote;
 
-  ServiceReplica(NodeHost host, RunningService<S, E> service, RemoteService remote) {
+  ServiceReplica(NodeHost host, RunningService<S, E> service, ReplicatedService remote) {
     super(host);
     this.remote = remote;
     this.service = service;
@@ -207,7 +207,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   }
 
   @Override
-  List<RemoteService> remoteCallers() {
+  List<ReplicatedService> remoteCallers() {
     return List.of(remote);
   }
 
@@ -221,7 +221,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   /// @hidden
   @ApiStatus.Internal
   @SuppressWarnings({"InvalidBlockTag", "exports"})
-  public RemoteService remoteService() {
+  public ReplicatedService remoteService() {
     return remote;
   }
 

@@ -1,7 +1,7 @@
 package dengine.embedded;
 
 import dengine.engine.Node;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
 import dengine.kv.KeyValueStore;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.request.RequestContext;
@@ -83,9 +83,9 @@ final class TableContents {
     };
   }
 
-  List<RemoteService> remoteCallers(NodeHost host, TableServices services) {
+  List<ReplicatedService> remoteCallers(NodeHost host, TableServices services) {
     return services.all().stream()
-        .<RemoteService>map(service -> new RemoteCallers(service, host, setup.execution))
+        .<ReplicatedService>map(service -> new RemoteCallers(service, host, setup.execution))
         .toList();
   }
 }

@@ -12,10 +12,10 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.service.ClientServices;
 import dengine.grpc.service.MemberServices;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
+import dengine.grpc.service.ReplicatedServicePort;
 import dengine.grpc.service.ServiceGateway;
 import dengine.grpc.service.ServiceInspector;
-import dengine.grpc.service.ServicePort;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.CallerAware;
 import dengine.machine.service.ServiceTypes;
@@ -63,7 +63,7 @@ public final class Operations {
       Admin admin,
       Lifecycle lifecycle,
       Optional<StoreAccess> keys,
-      List<RemoteService> services,
+      List<ReplicatedService> services,
       List<ServiceTypes<?, ?>> serviceTypes,
       Optional<GrpcTransport> port,
       ServiceOptions options,
@@ -218,7 +218,7 @@ public final class Operations {
     }
     if (servesClients() && running.keys().isEmpty() && !running.services().isEmpty()) {
       beforeNode.push(
-          ServicePort.on(port, running.services().getFirst(), member, running.options()));
+          ReplicatedServicePort.on(port, running.services().getFirst(), member, running.options()));
       return;
     }
     beforeNode.push(
@@ -244,7 +244,7 @@ public final class Operations {
     }
     GrpcTransport port = running.port().get();
     ServiceGateway.serveTools(port, tools().orElse(null), users, running.node()::executeCallback);
-    for (RemoteService service : running.services()) {
+    for (ReplicatedService service : running.services()) {
       ServiceInspector inspector = service.inspector();
       port.addToStatus(
           () ->

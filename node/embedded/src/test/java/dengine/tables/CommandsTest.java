@@ -20,7 +20,7 @@ import dengine.api.service.Event;
 import dengine.api.service.ServiceClient;
 import dengine.api.service.ServiceFailedException;
 import dengine.api.service.Subscription;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
 import dengine.machine.Cell;
 import dengine.machine.Service;
 import dengine.machine.service.ServiceMachine.Capacities;
@@ -110,13 +110,13 @@ final class CommandsTest {
   void aRetryGetsTheFirstResultAfterARestartAndThenLearnsThatItIsConfirmed() {
     try (var cluster = new TablesCluster(directory, 1).startAll(Bank.SERVICE)) {
       openAccounts(cluster.node(1).service(Bank.SERVICE));
-      RemoteService.Response first = transfer(cluster, 7, 1, 1, 0);
+      ReplicatedService.Response first = transfer(cluster, 7, 1, 1, 0);
 
       cluster.startAll(Bank.SERVICE);
 
       assertThat(transfer(cluster, 7, 1, 1, 0).text()).isEqualTo(first.text());
-      assertThat(transfer(cluster, 7, 2, 2, 0).kind()).isEqualTo(RemoteService.Kind.RESULT);
-      assertThat(transfer(cluster, 7, 1, 1, 0).kind()).isEqualTo(RemoteService.Kind.FORGOTTEN);
+      assertThat(transfer(cluster, 7, 2, 2, 0).kind()).isEqualTo(ReplicatedService.Kind.RESULT);
+      assertThat(transfer(cluster, 7, 1, 1, 0).kind()).isEqualTo(ReplicatedService.Kind.FORGOTTEN);
       assertThat(cluster.node(1).service(Bank.SERVICE).query(new Balance("bob"))).isEqualTo(2);
     }
   }
@@ -134,17 +134,18 @@ final class CommandsTest {
 
       cluster.startAll(Bank.SERVICE);
 
-      assertThat(transfer(cluster, 7, 1, 1, since).kind()).isEqualTo(RemoteService.Kind.EXPIRED);
+      assertThat(transfer(cluster, 7, 1, 1, since).kind())
+          .isEqualTo(ReplicatedService.Kind.EXPIRED);
       var bank = cluster.node(1).service(Bank.SERVICE);
       bank.submit(new Transfer("ada", "bob", 1));
       assertThat(bank.query(new Balance("bob"))).isEqualTo(4);
     }
   }
 
-  private static RemoteService.Response transfer(
+  private static ReplicatedService.Response transfer(
       TablesCluster cluster, long caller, long number, long oldestPending, long since) {
     String json = "{\"Transfer\":{\"from\":\"ada\",\"to\":\"bob\",\"amount\":1}}";
-    var ticket = new RemoteService.Ticket(caller, number, oldestPending, since);
+    var ticket = new ReplicatedService.Ticket(caller, number, oldestPending, since);
     return cluster
         .node(1)
         .remoteServices()

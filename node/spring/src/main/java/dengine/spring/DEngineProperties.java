@@ -53,7 +53,7 @@ record DEngineProperties(
     @DefaultValue Integration integration,
     @DefaultValue Config config,
     @DefaultValue Discovery discovery,
-    @DefaultValue Map<String, RemoteService> services) {
+    @DefaultValue Map<String, ReplicatedService> services) {
 
   private static final long MAX_READINESS_DAYS = 36_500;
 
@@ -303,5 +303,5 @@ record DEngineProperties(
   /// @param events Class of the service's events, or java.lang.Void if the application does not
   ///     subscribe.
   /// @param endpoints Addresses of the service's nodes. Defaults to dengine.endpoints.
-  record RemoteService(@Nullable Class<?> events, @DefaultValue List<String> endpoints) {}
+  record ReplicatedService(@Nullable Class<?> events, @DefaultValue List<String> endpoints) {}
 }

@@ -4,7 +4,7 @@ import static dengine.spring.DEngineProperties.invalid;
 
 import dengine.client.ReplicaClient;
 import dengine.client.Tracing;
-import dengine.spring.DEngineProperties.RemoteService;
+import dengine.spring.DEngineProperties.ReplicatedService;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,7 +33,7 @@ final class RemoteServiceBeans implements BeanDefinitionRegistryPostProcessor {
   @Override
   public void postProcessBeanDefinitionRegistry(BeanDefinitionRegistry registry) {
     Binder.get(environment)
-        .bind("dengine.services", Bindable.mapOf(String.class, RemoteService.class))
+        .bind("dengine.services", Bindable.mapOf(String.class, ReplicatedService.class))
         .orElse(Map.of())
         .forEach(
             (name, service) ->
@@ -41,7 +41,7 @@ final class RemoteServiceBeans implements BeanDefinitionRegistryPostProcessor {
                     "dengineRemoteService." + name, define((BeanFactory) registry, name, service)));
   }
 
-  private RootBeanDefinition define(BeanFactory beans, String name, RemoteService service) {
+  private RootBeanDefinition define(BeanFactory beans, String name, ReplicatedService service) {
     Class<?> events = Objects.requireNonNullElse(service.events(), Void.class);
     RootBeanDefinition client = new RootBeanDefinition();
     client.setTargetType(ResolvableType.forClassWithGenerics(ReplicaClient.class, events));

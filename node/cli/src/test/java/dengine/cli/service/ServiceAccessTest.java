@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dengine.api.PermissionDeniedException;
 import dengine.cli.service.ShopNodes.Order;
 import dengine.client.ReplicaClient;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -134,7 +134,7 @@ final class ServiceAccessTest {
     }
 
     var service = nodes.engines.get(1).remoteServices().getFirst();
-    var ticket = new RemoteService.Ticket(7, 1, 1, service.appliedIndex());
+    var ticket = new ReplicatedService.Ticket(7, 1, 1, service.appliedIndex());
     byte[] command = "{\"WhoAmI\":{}}".getBytes(StandardCharsets.UTF_8);
     for (String user : List.of("ada", "bob")) {
       assertThat(service.submit(command, ticket, user, "", ShopNodes.LONG).join().text())

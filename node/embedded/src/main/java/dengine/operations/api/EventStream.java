@@ -4,7 +4,7 @@ import dengine.api.CompactedException;
 import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.grpc.request.RequestPipeline;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
 import dengine.grpc.service.ServiceGateway;
 import dengine.operations.http.HttpQuery;
 import dengine.operations.http.HttpReply;
@@ -46,7 +46,7 @@ final class EventStream implements HttpReply.Rest {
       throw new InvalidRequestException(
           "after, Last-Event-ID: expected the number of an event, or 0");
     }
-    RemoteService.Events end = fetch(FetchEvents.newBuilder());
+    ReplicatedService.Events end = fetch(FetchEvents.newBuilder());
     long position = after.isEmpty() ? end.end() : Long.parseLong(after);
     next = ServiceGateway.after(end).setAfter(position);
     if (position > end.end()) {
@@ -69,12 +69,12 @@ final class EventStream implements HttpReply.Rest {
         : reply;
   }
 
-  private RemoteService.Events fetch(FetchEvents.Builder request) {
+  private ReplicatedService.Events fetch(FetchEvents.Builder request) {
     return ServiceApi.await(gateway.events(pipeline, request.setService(service).build()));
   }
 
   private String page() {
-    RemoteService.Events page = fetch(next.setWaitMs(KEEPALIVE_MILLIS));
+    ReplicatedService.Events page = fetch(next.setWaitMs(KEEPALIVE_MILLIS));
     long position = page.after();
     next = ServiceGateway.after(page);
     StringBuilder text = new StringBuilder();

@@ -11,7 +11,7 @@ import dengine.api.ResultUnavailableException;
 import dengine.grpc.auth.AuditLog;
 import dengine.grpc.auth.HttpCallers;
 import dengine.grpc.request.RequestPipeline;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
 import dengine.grpc.service.ServiceGateway;
 import dengine.json.TypeGraph;
 import dengine.kv.access.AccessRules;
@@ -209,7 +209,7 @@ public final class ServiceApi {
     }
   }
 
-  private static HttpReply reply(RemoteService.Response response) {
+  private static HttpReply reply(ReplicatedService.Response response) {
     return switch (response.kind()) {
       case RESULT -> new HttpReply(200, JSON, response.text());
       case REJECTED -> ApiErrors.reply(409, "rejected", response.text());

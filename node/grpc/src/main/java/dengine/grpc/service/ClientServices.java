@@ -29,7 +29,7 @@ public final class ClientServices implements AutoCloseable {
   private final MemberServices members;
   private final SessionService sessions;
   private final KeyWatches watches;
-  private final List<RemoteService> hosted;
+  private final List<ReplicatedService> hosted;
   private final List<ServerServiceDefinition> forClients;
 
   /// Creates the services without registering them.
@@ -41,7 +41,7 @@ public final class ClientServices implements AutoCloseable {
   public ClientServices(
       MemberServices members,
       RequestService requests,
-      List<RemoteService> hosted,
+      List<ReplicatedService> hosted,
       ServiceOptions options) {
     this.members = members;
     this.hosted = hosted;
@@ -57,11 +57,11 @@ public final class ClientServices implements AutoCloseable {
             () -> isRepairing(members));
     port.requests().includeWatches(watches::count);
     CallerAware users = members.member.users();
-    hosted.forEach(RemoteService::open);
-    ServiceCalls calls =
+    hosted.forEach(ReplicatedService::open);
+    ReplicatedServiceCalls calls =
         hosted.isEmpty()
             ? null
-            : new ServiceCalls(
+            : new ReplicatedServiceCalls(
                 new ServiceRouter(hosted, new ServicePermissions(users)),
                 options,
                 port.identity().clusterId(),
@@ -77,7 +77,9 @@ public final class ClientServices implements AutoCloseable {
                     RaftClientServiceGrpc.bindService(original), new EarlyHeadersInterceptor()),
                 new WatchesService(pipelines, watches, members).bindService(),
                 sessions.bindService(),
-                calls == null ? null : new ServiceRpcs(pipelines, calls, port).bindService())
+                calls == null
+                    ? null
+                    : new ReplicatedServiceRpcs(pipelines, calls, port).bindService())
             .filter(Objects::nonNull)
             .map(one -> intercept(one, new RemoteAddressInterceptor()))
             .map(members.callers::guard)
@@ -98,7 +100,7 @@ public final class ClientServices implements AutoCloseable {
   public static ClientServices on(
       GrpcTransport transport,
       RequestService requests,
-      List<RemoteService> hosted,
+      List<ReplicatedService> hosted,
       MemberServices.Member member,
       ServiceOptions options) {
     var services =
@@ -122,7 +124,7 @@ public final class ClientServices implements AutoCloseable {
     members.close();
     sessions.close();
     watches.close();
-    hosted.forEach(RemoteService::close);
+    hosted.forEach(ReplicatedService::close);
   }
 
   private static boolean isRepairing(MemberServices members) {

@@ -35,22 +35,22 @@ import org.jspecify.annotations.Nullable;
 /// is not wrapped. Thread-safe.
 public final class ServiceGateway implements AutoCloseable {
   private final ServiceRouter router;
-  private final ServiceCalls calls;
+  private final ReplicatedServiceCalls calls;
   private final ServiceOptions options;
 
   /// @param services at least one
   /// @param users null if the node has none
   public ServiceGateway(
-      List<RemoteService> services, @Nullable CallerAware users, ServiceOptions options) {
+      List<ReplicatedService> services, @Nullable CallerAware users, ServiceOptions options) {
     this.router = new ServiceRouter(services, new ServicePermissions(users));
-    this.calls = new ServiceCalls(router, options, 0, () -> 0);
+    this.calls = new ReplicatedServiceCalls(router, options, 0, () -> 0);
     this.options = options;
-    services.forEach(RemoteService::open);
+    services.forEach(ReplicatedService::open);
   }
 
   /// The pipeline for the calls of an authenticated user.
   public RequestPipeline callsOf(Caller caller, String origin) {
-    var members = new ServicePort.WithoutKeys(router.services().getFirst());
+    var members = new ReplicatedServicePort.WithoutKeys(router.services().getFirst());
     return RequestPipeline.uncounted(members, caller, origin, options.defaultDeadline());
   }
 
@@ -68,34 +68,34 @@ public final class ServiceGateway implements AutoCloseable {
   }
 
   /// Applies a command.
-  public CompletableFuture<RemoteService.Response> submit(
+  public CompletableFuture<ReplicatedService.Response> submit(
       RequestPipeline pipeline, SubmitRequest request) {
     return calls.submit(pipeline, request);
   }
 
   /// Runs a query.
-  public CompletableFuture<RemoteService.Response> query(
+  public CompletableFuture<ReplicatedService.Response> query(
       RequestPipeline pipeline, QueryRequest request) {
     return calls.query(pipeline, request);
   }
 
   /// Fetches the next page of events.
-  public CompletableFuture<RemoteService.Events> events(
+  public CompletableFuture<ReplicatedService.Events> events(
       RequestPipeline pipeline, FetchEvents request) {
     return calls.events(pipeline, request);
   }
 
   /// A request for the page after another one.
-  public static FetchEvents.Builder after(RemoteService.Events page) {
+  public static FetchEvents.Builder after(ReplicatedService.Events page) {
     return FetchEvents.newBuilder()
         .setAfter(page.end())
-        .setSource(ServiceCalls.write(page.source()));
+        .setSource(ReplicatedServiceCalls.write(page.source()));
   }
 
   /// Describes the services that a caller may know about. May wait for the disk.
   public ListServicesResponse list(Caller caller) {
     ListServicesResponse.Builder response = ListServicesResponse.newBuilder();
-    for (RemoteService service : router.services()) {
+    for (ReplicatedService service : router.services()) {
       router
           .permissions()
           .visible(caller, service.inspector().describe())
@@ -134,9 +134,9 @@ public final class ServiceGateway implements AutoCloseable {
     String call = part == Part.TABLE ? "rows" : "timers";
     var tracked = pipeline.track(Metering.NONE, call, () -> (service + " " + name).strip());
     CompletableFuture<T> result =
-        ServiceCalls.call(
+        ReplicatedServiceCalls.call(
             () -> {
-              RemoteService found = router.named(service);
+              ReplicatedService found = router.named(service);
               router.permissions().require(pipeline.caller(), found.name(), part, () -> name);
               return read.apply(found.inspector());
             });
@@ -147,7 +147,7 @@ public final class ServiceGateway implements AutoCloseable {
   /// The call that carries it is audited.
   CompletableFuture<InterveneResponse> intervene(
       RequestPipeline pipeline, InterveneRequest request) {
-    return ServiceCalls.call(
+    return ReplicatedServiceCalls.call(
         () -> {
           router.permissions().requireAdministrator(pipeline.caller());
           return router
@@ -175,12 +175,12 @@ public final class ServiceGateway implements AutoCloseable {
   /// The pipelines of gRPC calls.
   RequestPipelines pipelines(RequestCounter counter) {
     return new RequestPipelines(
-        new ServicePort.WithoutKeys(router.services().getFirst()), options, counter);
+        new ReplicatedServicePort.WithoutKeys(router.services().getFirst()), options, counter);
   }
 
   /// Ends the calls that wait for events.
   @Override
   public void close() {
-    router.services().forEach(RemoteService::close);
+    router.services().forEach(ReplicatedService::close);
   }
 }

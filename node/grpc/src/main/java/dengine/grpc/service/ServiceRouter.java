@@ -10,10 +10,10 @@ import java.util.function.Supplier;
 /// Finds the service that a request is for, and checks that its caller may use it. Thread-safe.
 ///
 /// @param services at least one
-record ServiceRouter(List<RemoteService> services, ServicePermissions permissions) {
+record ServiceRouter(List<ReplicatedService> services, ServicePermissions permissions) {
 
   /// The service with a name, for an operator. An empty name stands for the only service.
-  RemoteService named(String name) {
+  ReplicatedService named(String name) {
     return find(name, service -> true, "these tools");
   }
 
@@ -21,24 +21,24 @@ record ServiceRouter(List<RemoteService> services, ServicePermissions permission
   ///
   /// @param name empty if the caller has named none
   /// @param request supplies the name of the request's record
-  RemoteService forRequest(Caller caller, String name, Part part, Supplier<String> request) {
-    RemoteService found = find(name, service -> service.has(request.get()), "this request");
+  ReplicatedService forRequest(Caller caller, String name, Part part, Supplier<String> request) {
+    ReplicatedService found = find(name, service -> service.has(request.get()), "this request");
     permissions.require(caller, found.name(), part, request);
     return found;
   }
 
   /// The service for a subscriber.
-  RemoteService forEvents(Caller caller, String name) {
-    RemoteService found = find(name, RemoteService::hasEvents, "events");
+  ReplicatedService forEvents(Caller caller, String name) {
+    ReplicatedService found = find(name, ReplicatedService::hasEvents, "events");
     permissions.require(caller, found.name(), Part.EVENTS, () -> "");
     return found;
   }
 
-  private RemoteService find(String name, Predicate<RemoteService> fits, String wanted) {
+  private ReplicatedService find(String name, Predicate<ReplicatedService> fits, String wanted) {
     if (name.isEmpty() && services.size() == 1) {
       return services.getFirst();
     }
-    List<RemoteService> found =
+    List<ReplicatedService> found =
         services.stream()
             .filter(name.isEmpty() ? fits : service -> service.name().equals(name))
             .toList();
@@ -53,8 +53,8 @@ record ServiceRouter(List<RemoteService> services, ServicePermissions permission
                 .formatted(names(found), wanted));
   }
 
-  private static List<String> names(List<RemoteService> services) {
-    return services.stream().map(RemoteService::name).toList();
+  private static List<String> names(List<ReplicatedService> services) {
+    return services.stream().map(ReplicatedService::name).toList();
   }
 
   /// A log index that this node has applied.

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param options decide on the consistency of reads
 /// @param service null if the node runs no service
-record SessionCommands(ServiceOptions options, @Nullable ServiceCalls service) {
+record SessionCommands(ServiceOptions options, @Nullable ReplicatedServiceCalls service) {
 
   SessionCommands(ServiceOptions options) {
     this(options, null);
@@ -99,7 +99,7 @@ record SessionCommands(ServiceOptions options, @Nullable ServiceCalls service) {
   }
 
   private Started<?> callService(RequestPipeline pipeline, Command command) {
-    ServiceCalls calls = service;
+    ReplicatedServiceCalls calls = service;
     if (calls == null) {
       throw new InvalidRequestException(
           "the cluster runs the key-value store, not a service; call it with a GrpcClient, or"
@@ -114,7 +114,7 @@ record SessionCommands(ServiceOptions options, @Nullable ServiceCalls service) {
         command.hasSubmit()
             ? calls.submit(pipeline, command.getSubmit())
             : calls.query(pipeline, command.getServiceQuery()),
-        (reply, response) -> reply.setService(ServiceCalls.write(response)));
+        (reply, response) -> reply.setService(ReplicatedServiceCalls.write(response)));
   }
 
   /// For the welcome; 0 if the node runs no service.

@@ -10,7 +10,7 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.TransportOptions;
 import dengine.grpc.service.ClientServices;
 import dengine.grpc.service.MemberServices;
-import dengine.grpc.service.ServicePort;
+import dengine.grpc.service.ReplicatedServicePort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
@@ -43,7 +43,8 @@ final class ClientPort implements AutoCloseable {
     ServiceOptions options = ServiceOptions.DEFAULT;
     if (node instanceof ServiceReplica<?, ?> replica) {
       closers.push(
-          ServicePort.on(transport, replica.remoteService(), member(node, null), options)::close);
+          ReplicatedServicePort.on(transport, replica.remoteService(), member(node, null), options)
+              ::close);
     } else {
       EmbeddedEngine engine = (EmbeddedEngine) node;
       var member = member(node, engine.client());

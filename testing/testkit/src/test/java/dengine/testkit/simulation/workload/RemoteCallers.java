@@ -4,8 +4,8 @@ import dengine.client.ReplicaClient;
 import dengine.embedded.ServiceReplica;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.service.MemberServices;
-import dengine.grpc.service.RemoteService;
-import dengine.grpc.service.ServicePort;
+import dengine.grpc.service.ReplicatedService;
+import dengine.grpc.service.ReplicatedServicePort;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
@@ -51,33 +51,35 @@ final class RemoteCallers {
     var members =
         new MemberServices(
             EngineProcess.port(replica.node(), parts), member, ServiceOptions.DEFAULT);
-    RemoteService service = tapped(replica.remoteService());
-    parts.process().offer(new ServicePort(members, service, ServiceOptions.DEFAULT).services());
+    ReplicatedService service = tapped(replica.remoteService());
+    parts
+        .process()
+        .offer(new ReplicatedServicePort(members, service, ServiceOptions.DEFAULT).services());
   }
 
-  private RemoteService tapped(RemoteService service) {
-    return (RemoteService)
+  private ReplicatedService tapped(ReplicatedService service) {
+    return (ReplicatedService)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
-            new Class<?>[] {RemoteService.class},
+            new Class<?>[] {ReplicatedService.class},
             (unused, method, arguments) ->
                 method.getName().equals("submit")
                     ? submit(
                         service,
                         (byte[]) arguments[0],
-                        (RemoteService.Ticket) arguments[1],
+                        (ReplicatedService.Ticket) arguments[1],
                         (Duration) arguments[4])
                     : method.invoke(service, arguments));
   }
 
   /// Counts what becomes of late copies, and injects a bug by rewriting the ticket.
-  private CompletableFuture<RemoteService.Response> submit(
-      RemoteService service, byte[] json, RemoteService.Ticket ticket, Duration deadline) {
+  private CompletableFuture<ReplicatedService.Response> submit(
+      ReplicatedService service, byte[] json, ReplicatedService.Ticket ticket, Duration deadline) {
     String text = new String(json, StandardCharsets.UTF_8);
     boolean isLate = history.wasApplied(Long.parseLong(text.replaceAll(".*\"id\":(\\d+).*", "$1")));
     boolean disguised = bug == ServiceBug.RETRY_IS_A_NEW_COMMAND && isLate;
     var used =
-        new RemoteService.Ticket(
+        new ReplicatedService.Ticket(
             disguised ? cluster.random().nextLong() : ticket.caller(),
             ticket.number(),
             ticket.oldestPending(),

@@ -8,8 +8,8 @@ import dengine.api.service.ServiceFailedException;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.request.Metering;
 import dengine.grpc.request.RequestPipeline;
-import dengine.grpc.service.RemoteService.Events;
-import dengine.grpc.service.RemoteService.Response;
+import dengine.grpc.service.ReplicatedService.Events;
+import dengine.grpc.service.ReplicatedService.Response;
 import dengine.grpc.service.ServicePermissions.Part;
 import dengine.kv.access.Caller;
 import dengine.proto.v1.EventPage;
@@ -29,9 +29,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Translates between the messages of `service.proto` and a [RemoteService], and audits and counts
-/// each request. Sessions and plain gRPC calls share it. Thread-safe.
-record ServiceCalls(
+/// Translates between the messages of `service.proto` and a [ReplicatedService], and audits and
+/// counts each request. Sessions and plain gRPC calls share it. Thread-safe.
+record ReplicatedServiceCalls(
     ServiceRouter router, ServiceOptions options, long clusterId, LongSupplier clusterIdentity) {
 
   /// The name of a request's record. The rest may be confidential, so it is never logged. A name
@@ -53,7 +53,7 @@ record ServiceCalls(
               if (request.hasOnce() && once.getKey().isEmpty()) {
                 throw new InvalidRequestException("the idempotency key is empty");
               }
-              RemoteService service =
+              ReplicatedService service =
                   router.forRequest(caller, request.getService(), Part.COMMAND, name);
               if (request.getComplete()) {
                 service.requireComplete(command, false);
@@ -64,16 +64,16 @@ record ServiceCalls(
         tracked);
   }
 
-  private static RemoteService.Ticket read(Ticket ticket) {
-    return new RemoteService.Ticket(
+  private static ReplicatedService.Ticket read(Ticket ticket) {
+    return new ReplicatedService.Ticket(
         ticket.getCaller(), ticket.getNumber(), ticket.getOldestPending(), ticket.getSince());
   }
 
-  static RemoteService.Source read(EventSource source) {
-    return new RemoteService.Source(source.getNodeId(), source.getAppliedIndex());
+  static ReplicatedService.Source read(EventSource source) {
+    return new ReplicatedService.Source(source.getNodeId(), source.getAppliedIndex());
   }
 
-  static EventSource write(RemoteService.Source source) {
+  static EventSource write(ReplicatedService.Source source) {
     return EventSource.newBuilder()
         .setNodeId(source.node())
         .setAppliedIndex(source.appliedIndex())
@@ -87,7 +87,7 @@ record ServiceCalls(
     return report(
         call(
             () -> {
-              RemoteService service =
+              ReplicatedService service =
                   router.forRequest(
                       pipeline.caller(),
                       request.getService(),

@@ -9,8 +9,8 @@ import dengine.grpc.call.UnreadResponses;
 import dengine.grpc.call.WireError;
 import dengine.grpc.request.RequestPipeline;
 import dengine.grpc.request.RequestPipelines;
-import dengine.grpc.service.RemoteService.Events;
-import dengine.grpc.service.RemoteService.Response;
+import dengine.grpc.service.ReplicatedService.Events;
+import dengine.grpc.service.ReplicatedService.Response;
 import dengine.proto.v1.EventPage;
 import dengine.proto.v1.EventSource;
 import dengine.proto.v1.FetchEvents;
@@ -30,17 +30,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The service `dengine.v1.Service`, for callers in other languages.
-final class ServiceRpcs extends ServiceImplBase {
+final class ReplicatedServiceRpcs extends ServiceImplBase {
 
   private static final int KEEPALIVE_MILLIS = 2000;
 
   private final RequestPipelines pipelines;
-  private final ServiceCalls calls;
+  private final ReplicatedServiceCalls calls;
   private final RequestMemory memory;
   private final UnaryResponder responder;
-  private final Semaphore streams = new Semaphore(RemoteService.MAX_SUBSCRIBERS);
+  private final Semaphore streams = new Semaphore(ReplicatedService.MAX_SUBSCRIBERS);
 
-  ServiceRpcs(RequestPipelines pipelines, ServiceCalls calls, MemberServices.Port port) {
+  ReplicatedServiceRpcs(
+      RequestPipelines pipelines, ReplicatedServiceCalls calls, MemberServices.Port port) {
     this.pipelines = pipelines;
     this.calls = calls;
     this.memory = port.memory();
@@ -61,7 +62,8 @@ final class ServiceRpcs extends ServiceImplBase {
 
   private void respond(
       StreamObserver<ServiceResponse> caller, Supplier<CompletableFuture<Response>> operation) {
-    responder.respond(caller, operation, ServiceCalls::write, failure -> fail(caller, failure));
+    responder.respond(
+        caller, operation, ReplicatedServiceCalls::write, failure -> fail(caller, failure));
   }
 
   private static void fail(StreamObserver<?> caller, Throwable failure) {
@@ -73,7 +75,7 @@ final class ServiceRpcs extends ServiceImplBase {
     if (!streams.tryAcquire()) {
       String limit =
           "this node has reached its limit of %d subscribers; use another node"
-              .formatted(RemoteService.MAX_SUBSCRIBERS);
+              .formatted(ReplicatedService.MAX_SUBSCRIBERS);
       fail(caller, new RateLimitedException(limit, Duration.ofSeconds(1)));
       return;
     }
@@ -81,7 +83,9 @@ final class ServiceRpcs extends ServiceImplBase {
         new PageStream(Calls.serverSide(caller), pipelines.forCall(), request.getService());
     if (request.hasAfter() && request.getAfter() >= 0) {
       stream.send(
-          new Events(request.getAfter(), List.of(), ServiceCalls.read(request.getSource())), null);
+          new Events(
+              request.getAfter(), List.of(), ReplicatedServiceCalls.read(request.getSource())),
+          null);
     } else {
       FetchEvents.Builder first = FetchEvents.newBuilder();
       stream.fetch(request.hasAfter() ? first.setAfter(request.getAfter()) : first);
@@ -128,7 +132,7 @@ final class ServiceRpcs extends ServiceImplBase {
       }
       call.onNext(calls.write(page));
       position = page.end();
-      source = ServiceCalls.write(page.source());
+      source = ReplicatedServiceCalls.write(page.source());
       fetching = false;
       if (!call.isReady()) {
         countUnread(page.bytes());

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// An application's replicated service on one node, as its remote callers use it. Requests and
 /// results are JSON. No method blocks or throws: a future fails with a
 /// [dengine.api.DEngineException], which is not wrapped. Thread-safe.
-public interface RemoteService {
+public interface ReplicatedService {
 
   /// The most subscribers that a node serves at a time.
   int MAX_SUBSCRIBERS = 10_000;

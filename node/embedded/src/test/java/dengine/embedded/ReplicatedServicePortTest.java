@@ -20,7 +20,7 @@ import dengine.fixtures.TestPorts;
 import dengine.fixtures.network.LinkMode;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.peer.GrpcTransport;
-import dengine.grpc.service.RemoteService;
+import dengine.grpc.service.ReplicatedService;
 import dengine.machine.Service;
 import dengine.machine.service.ServiceMachine.Capacities;
 import dengine.proto.v1.EventPage;
@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class ServicePortTest {
+final class ReplicatedServicePortTest {
   private static final String ADD_ONE = "{\"Add\":{\"amount\":1}}";
 
   @TempDir Path directory;
@@ -159,9 +159,9 @@ final class ServicePortTest {
   @Test
   void aNodeServesALimitedNumberOfSubscribers() {
     try (var cluster = new TallyCluster(directory, 1)) {
-      RemoteService service = cluster.node(1).remoteService();
+      ReplicatedService service = cluster.node(1).remoteService();
       AtomicInteger served = new AtomicInteger();
-      for (int i = 0; i < RemoteService.MAX_SUBSCRIBERS; i++) {
+      for (int i = 0; i < ReplicatedService.MAX_SUBSCRIBERS; i++) {
         var unused = firstEvents(service).thenRun(served::incrementAndGet);
       }
 
@@ -170,14 +170,16 @@ final class ServicePortTest {
           .hasMessageContaining("limit of 10000 subscribers");
       cluster.node(1).submit(new Add(1));
 
-      await().until(() -> served.get() == RemoteService.MAX_SUBSCRIBERS);
+      await().until(() -> served.get() == ReplicatedService.MAX_SUBSCRIBERS);
       await().until(() -> cluster.node(1).service().worker().subscribers() == 0);
       assertThat(firstEvents(service).join().end()).isEqualTo(1);
     }
   }
 
-  private static CompletableFuture<RemoteService.Events> firstEvents(RemoteService service) {
-    return service.events(OptionalLong.of(0), new RemoteService.Source(0, 0), PATIENCE, PATIENCE);
+  private static CompletableFuture<ReplicatedService.Events> firstEvents(
+      ReplicatedService service) {
+    return service.events(
+        OptionalLong.of(0), new ReplicatedService.Source(0, 0), PATIENCE, PATIENCE);
   }
 
   @Test

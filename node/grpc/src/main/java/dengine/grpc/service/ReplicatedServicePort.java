@@ -17,50 +17,54 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// The gRPC services of a node that serves an application's [RemoteService]: the [MemberServices],
-/// the sessions of `ReplicaClient`, and `dengine.v1.Service`. It is the counterpart of
-/// [ClientServices].
-public final class ServicePort implements AutoCloseable {
+/// The gRPC services of a node that serves an application's [ReplicatedService]: the
+/// [MemberServices], the sessions of `ReplicaClient`, and `dengine.v1.Service`. It is the
+/// counterpart of [ClientServices].
+public final class ReplicatedServicePort implements AutoCloseable {
 
   private final MemberServices members;
-  private final RemoteService service;
+  private final ReplicatedService service;
   private final SessionService sessions;
   private final List<ServerServiceDefinition> forClients;
 
   /// Creates the services without registering them.
-  public ServicePort(MemberServices members, RemoteService service, ServiceOptions options) {
+  public ReplicatedServicePort(
+      MemberServices members, ReplicatedService service, ServiceOptions options) {
     this.members = members;
     this.service = service;
     service.open();
     MemberServices.Port port = members.port;
     var pipelines = new RequestPipelines(new WithoutKeys(service), options, port.requests());
     var calls =
-        new ServiceCalls(
+        new ReplicatedServiceCalls(
             new ServiceRouter(List.of(service), new ServicePermissions(null)),
             options,
             port.identity().clusterId(),
             members.member.clusterIdentity());
     this.sessions = new SessionService(pipelines, new SessionCommands(options, calls), members);
     this.forClients =
-        Stream.of(new ServiceRpcs(pipelines, calls, port).bindService(), sessions.bindService())
+        Stream.of(
+                new ReplicatedServiceRpcs(pipelines, calls, port).bindService(),
+                sessions.bindService())
             .map(one -> intercept(one, new RemoteAddressInterceptor()))
             .map(members.callers::guard)
             .toList();
   }
 
   /// Creates all services and registers them with a transport.
-  public static ServicePort on(
+  public static ReplicatedServicePort on(
       GrpcTransport transport,
-      RemoteService service,
+      ReplicatedService service,
       MemberServices.Member member,
       ServiceOptions options) {
-    var port = new ServicePort(MemberServices.on(transport, member, options), service, options);
+    var port =
+        new ReplicatedServicePort(MemberServices.on(transport, member, options), service, options);
     port.forClients.forEach(transport.server()::registerDirect);
     transport.server().rejectOtherCalls(WireError.of(noKeys(service)));
     return port;
   }
 
-  private static InvalidRequestException noKeys(RemoteService service) {
+  private static InvalidRequestException noKeys(ReplicatedService service) {
     return new InvalidRequestException(
         "the cluster runs the service '%s', which has no keys and no users; call it with a"
                 .formatted(service.name())
@@ -83,7 +87,7 @@ public final class ServicePort implements AutoCloseable {
   }
 
   /// Serves the requests with which a client finds the members and the leader.
-  record WithoutKeys(RemoteService service) implements RequestService {
+  record WithoutKeys(ReplicatedService service) implements RequestService {
     @Override
     @SuppressWarnings("unchecked") // each case has the type of its request
     public <T> CompletableFuture<T> submit(Request<T> request, RequestContext context) {
