@@ -15,7 +15,7 @@ import dengine.engine.loop.LeadershipView;
 import dengine.engine.loop.LifecycleFeed;
 import dengine.engine.loop.NodeServices;
 import dengine.engine.loop.Readiness;
-import dengine.engine.loop.ReplicaMonitor;
+import dengine.engine.loop.ReplicaCoordinator;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.quota.DataQuota;
 import dengine.engine.recovery.NodeParts;
@@ -87,7 +87,7 @@ public final class Node implements AutoCloseable {
   private final Optional<MetaStore.Quarantine> quarantine;
   private final Optional<Throwable> corruption;
 
-  Node(NodeParts parts, MemoryBudget memory, ReplicaMonitor.Policy policy) {
+  Node(NodeParts parts, MemoryBudget memory, ReplicaCoordinator.Policy policy) {
     this.memory = memory;
     this.maxPendingBytes = MemoryShare.PENDING_WRITES.of(memory);
     this.maxCommandBytes = parts.transport().maxCommandBytes();

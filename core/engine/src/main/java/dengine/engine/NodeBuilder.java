@@ -1,6 +1,6 @@
 package dengine.engine;
 
-import dengine.engine.loop.ReplicaMonitor;
+import dengine.engine.loop.ReplicaCoordinator;
 import dengine.engine.recovery.NodeParts;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
@@ -181,7 +181,7 @@ public final class NodeBuilder {
                 random,
                 address == null ? membership.member(identity.nodeId()).address() : address),
             memory,
-            new ReplicaMonitor.Policy(
+            new ReplicaCoordinator.Policy(
                 autoUpgrade,
                 autoRepair,
                 options.persistence() instanceof Persistence.DiskFirst,

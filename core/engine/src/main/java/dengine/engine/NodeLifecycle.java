@@ -8,7 +8,7 @@ import dengine.engine.log.LogWriter;
 import dengine.engine.loop.EventLoop;
 import dengine.engine.loop.GateHost;
 import dengine.engine.loop.MembershipView;
-import dengine.engine.loop.ReplicaMonitor;
+import dengine.engine.loop.ReplicaCoordinator;
 import dengine.engine.loop.Ticker;
 import dengine.engine.recovery.NodeParts;
 import dengine.engine.recovery.NodeRecovery;
@@ -122,9 +122,9 @@ final class NodeLifecycle {
             .newGate(id, storage.meta(), parts.address(), options.raft().electionTimeout()));
   }
 
-  static ReplicaMonitor monitor(
-      NodeParts parts, Raft raft, EventLoop loop, ReplicaMonitor.Policy policy) {
-    return new ReplicaMonitor(
+  static ReplicaCoordinator monitor(
+      NodeParts parts, Raft raft, EventLoop loop, ReplicaCoordinator.Policy policy) {
+    return new ReplicaCoordinator(
         parts.identity().nodeId(),
         parts.storage(),
         raft,

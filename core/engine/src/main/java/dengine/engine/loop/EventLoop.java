@@ -84,7 +84,7 @@ public final class EventLoop implements EventQueue {
   private final LeadershipView leadership;
   private final LifecycleFeed lifecycle;
   private final Readiness readiness;
-  private final ReplicaMonitor replicas;
+  private final ReplicaCoordinator replicas;
   private final SuspensionDetector suspensions;
   private final CommitSampler commits;
   private final long leaseNanos;
@@ -120,7 +120,7 @@ public final class EventLoop implements EventQueue {
       Executor carrier,
       Executor callbacks,
       Function<EventLoop, Components> outlets,
-      Function<EventLoop, ReplicaMonitor> monitor,
+      Function<EventLoop, ReplicaCoordinator> monitor,
       Consumer<Throwable> onFatal) {
     this.raft = raft;
     this.id = id;
@@ -141,7 +141,7 @@ public final class EventLoop implements EventQueue {
     this.replicas = monitor.apply(this);
   }
 
-  public ReplicaMonitor replicas() {
+  public ReplicaCoordinator replicas() {
     return replicas;
   }
 

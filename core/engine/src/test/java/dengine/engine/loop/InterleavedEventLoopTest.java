@@ -214,8 +214,8 @@ public class InterleavedEventLoopTest {
     Leader(int voters) {
       ModelledExecution threads = new ModelledExecution(tasks::add);
       Raft raft = ElectedCore.of(voters);
-      ReplicaMonitor.Policy policy =
-          new ReplicaMonitor.Policy(true, true, true, Placement.DEFAULT, Duration.ofSeconds(1));
+      ReplicaCoordinator.Policy policy =
+          new ReplicaCoordinator.Policy(true, true, true, Placement.DEFAULT, Duration.ofSeconds(1));
       this.loop =
           new EventLoop(
               raft,
@@ -229,7 +229,7 @@ public class InterleavedEventLoopTest {
               tasks::add,
               self -> outlets(threads, self),
               self ->
-                  new ReplicaMonitor(
+                  new ReplicaCoordinator(
                       1, new MemoryStorage(), raft, self, this, policy, threads, tasks::add),
               unused -> fatal.incrementAndGet());
       loop.tick();

@@ -48,9 +48,9 @@ import org.jspecify.annotations.Nullable;
 /// Exchanges [PeerReport]s with all members, passes them to [VersionNegotiation], [OwnHealth],
 /// [Repair], [CommitGuard], [LeaderPlacement], [SnapshotTurns] and [TimeRecorder], and publishes
 /// the result. Owned by the event loop, unless a method says otherwise.
-public final class ReplicaMonitor {
+public final class ReplicaCoordinator {
 
-  private static final Logger LOG = System.getLogger(ReplicaMonitor.class.getName());
+  private static final Logger LOG = System.getLogger(ReplicaCoordinator.class.getName());
   private static final long REPORT_NANOS = 1_000_000_000;
 
   /// How a node treats upgrades, wrong data and leadership.
@@ -111,7 +111,7 @@ public final class ReplicaMonitor {
   private volatile @Nullable String outOfService;
 
   /// @param callbacks runs the callbacks of subscribers
-  public ReplicaMonitor(
+  public ReplicaCoordinator(
       int self,
       StorageEngine storage,
       Raft raft,
