@@ -117,7 +117,7 @@ class ProductTest {
             Map.of(
                 "GuardedStore", Set.of(),
                 "DeduplicatingMachine", Set.of(),
-                "BuggyStore", Set.of(),
+                "InstrumentedStore", Set.of(),
                 "InspectedMachine", Set.of(),
                 "RecordingStateMachine", Set.of("restore/3")));
   }

@@ -49,7 +49,7 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
             .withWatch(SimulatedWatchers.limits(cluster));
     EmbeddedEngine engine =
         EmbeddedEngine.builder(features.history().map(config::withHistory).orElse(config))
-            .store(new BuggyStore(cluster, parts.process(), config.limits(), ledger))
+            .store(new InstrumentedStore(cluster, parts.process(), config.limits(), ledger))
             .storage(parts.storage())
             .transport(limits.around(parts.id(), parts.transport()))
             .clock(new CallerClock(parts.process()))

@@ -53,9 +53,9 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A store with injected bugs about time to live, watches and history. Without a bug it only
-/// reports each batch and each change to the ledger.
-final class BuggyStore implements KeyValueStore {
+/// A store that reports each batch and each change to the ledger. A run may also inject a bug about
+/// time to live, watches or history into it.
+final class InstrumentedStore implements KeyValueStore {
 
   private static final long HOUR = 3_600_000;
   private static final long ONE_TERM = 1;
@@ -86,7 +86,8 @@ final class BuggyStore implements KeyValueStore {
   /// In which term it led when it last applied something; 0 if it did not.
   private long led;
 
-  BuggyStore(SimulatedCluster cluster, NodeProcess process, Limits limits, ExpectedChanges ledger) {
+  InstrumentedStore(
+      SimulatedCluster cluster, NodeProcess process, Limits limits, ExpectedChanges ledger) {
     this.ledger = ledger;
     this.bug = cluster.plan().bug();
     this.coverage = cluster.coverage();
