@@ -64,7 +64,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   private final List<ReplicatedService> remoteCallers;
 
   EmbeddedEngine(
-      NodeHost host, GuardedStore store, AccessGate gate, Watches watches, TableContents services) {
+      NodeHost host, GuardedStore store, AccessGate gate, Watches watches, TableSetup services) {
     super(host);
     Node node = host.node();
     this.store = store;
@@ -278,11 +278,11 @@ public final class EmbeddedEngine extends EmbeddedNode {
     private @Nullable KeyValueStore store;
     private final List<Function<EmbeddedEngine, ? extends AutoCloseable>> ports = new ArrayList<>();
 
-    private final TableContents services;
+    private final TableSetup services;
 
     private Builder(NodeSetup setup) {
       this.setup = setup;
-      this.services = new TableContents(setup);
+      this.services = new TableSetup(setup);
     }
 
     /// Runs a [transactional service][Service#transactional], whose tables are in this engine's
@@ -439,7 +439,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
     /// @throws dengine.api.RejectedException if the cluster rejects the node
     /// @throws dengine.api.EngineStoppedException if the node stops itself before it has started
     public EmbeddedEngine start() {
-      EmbeddedEngine started = setup.start(new StoreContents(setup, store, services));
+      EmbeddedEngine started = setup.start(new StoreKind(setup, store, services));
       try {
         ports.forEach(port -> started.host().operations().closeBeforeNode(port.apply(started)));
         return started;

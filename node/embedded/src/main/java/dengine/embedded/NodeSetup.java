@@ -38,7 +38,7 @@ final class NodeSetup {
   private static final ServerConfig DEFAULTS = ServerConfig.defaults();
 
   /// What differs between the kinds of node. The methods are called in this order.
-  interface Contents<N extends EmbeddedNode> {
+  interface Kind<N extends EmbeddedNode> {
     /// Checks the configuration, and returns the name of the state machine.
     String prepare();
 
@@ -156,14 +156,14 @@ final class NodeSetup {
   }
 
   /// Starts the node. If that fails, the parts that were given are closed.
-  <N extends EmbeddedNode> N start(Contents<N> contents) {
+  <N extends EmbeddedNode> N start(Kind<N> kind) {
     Operations operations = new Operations(settings, config.tls(), server != null);
     StorageEngine engine = storage;
     NodePort port = null;
     Node node = null;
     EngineShutdown shutdown = null;
     try {
-      String machine = contents.prepare();
+      String machine = kind.prepare();
       operations.open(this::handleHttpFailure);
       var cluster = new ClusterJoin(config, machine, storage, storageOptions, settings);
       EngineConfig located = cluster.locate(random, asksToJoin);
@@ -183,10 +183,10 @@ final class NodeSetup {
       }
       located = cluster.chooseRole(located, engine);
       Transport network = port == null ? transport : port.grpc();
-      node = builder(located, identity, engine, contents.open(engine), network).start();
+      node = builder(located, identity, engine, kind.open(engine), network).start();
       boolean snapshotAtStop = port != null && settings.stateMachine() == StateMachineKind.MEMORY;
       shutdown = new EngineShutdown(node, operations, snapshotAtStop);
-      N started = contents.attach(host(located, node, network, shutdown, operations));
+      N started = kind.attach(host(located, node, network, shutdown, operations));
       shutdown.watch(started);
       if (asksToJoin) {
         started.host().cluster().joined(cluster.join(located, node, engine, network));
@@ -196,7 +196,7 @@ final class NodeSetup {
       return started;
     } catch (Throwable failure) {
       if (node == null) {
-        release(port == null ? transport : port.grpc(), engine, contents, operations);
+        release(port == null ? transport : port.grpc(), engine, kind, operations);
         throw failure;
       }
       Node running = node; // it closes what it was built with
@@ -293,7 +293,7 @@ final class NodeSetup {
   private static void release(
       @Nullable Transport network,
       @Nullable StorageEngine engine,
-      Contents<?> contents,
+      Kind<?> kind,
       Operations operations) {
     try {
       if (network != null) {
@@ -302,7 +302,7 @@ final class NodeSetup {
       if (engine != null) {
         engine.close();
       }
-      contents.release();
+      kind.release();
     } finally {
       operations.release();
     }

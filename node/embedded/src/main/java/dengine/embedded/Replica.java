@@ -465,7 +465,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
     ///     not respond
     /// @throws dengine.api.EngineStoppedException if the node stops itself before it has started
     public Replica<M, C, R> start() {
-      return setup.start(new ReplicaContents<M, C, R>(setup, access));
+      return setup.start(new ReplicaKind<M, C, R>(setup, access));
     }
   }
 }

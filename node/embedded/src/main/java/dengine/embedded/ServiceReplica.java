@@ -317,7 +317,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
 
     /// Starts the node; see [Replica.Builder#start].
     public ServiceReplica<S, E> start() {
-      return setup.start(new ServiceContents<>(setup, types, capacities));
+      return setup.start(new ServiceKind<>(setup, types, capacities));
     }
   }
 }

@@ -20,14 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Sets up the transactional services of an [EmbeddedEngine] during startup.
-final class TableContents {
+final class TableSetup {
 
   private final NodeSetup setup;
   private final List<Definition<?, ?>> definitions = new ArrayList<>();
   private @Nullable SchemaGuard schemas;
   TableServices.Tuning tuning = TableServices.Tuning.STANDARD;
 
-  TableContents(NodeSetup setup) {
+  TableSetup(NodeSetup setup) {
     this.setup = setup;
   }
 

@@ -22,13 +22,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Sets up the store, watches and access rules of an [EmbeddedEngine] during startup.
-final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
+final class StoreKind implements NodeSetup.Kind<EmbeddedEngine> {
   private static final String STATE_DIRECTORY = "state";
 
   private final NodeSetup setup;
   private final EngineConfig config;
   private final MemoryBudget memory;
-  private final TableContents services;
+  private final TableSetup services;
   private StoreProvider provider = (unused, limits, ignored, unusedMemory) -> new KvStore(limits);
   private @Nullable KeyValueStore machine;
   private @Nullable Opened opened;
@@ -36,7 +36,7 @@ final class StoreContents implements NodeSetup.Contents<EmbeddedEngine> {
   private record Opened(GuardedStore store, AccessGate gate, Watches watches) {}
 
   /// @param machine the application's store; null for the one that the configuration selects
-  StoreContents(NodeSetup setup, @Nullable KeyValueStore machine, TableContents services) {
+  StoreKind(NodeSetup setup, @Nullable KeyValueStore machine, TableSetup services) {
     this.services = services;
     this.setup = setup;
     this.config = setup.config;

@@ -12,21 +12,21 @@ import dengine.machine.service.ServiceWorker;
 import dengine.machine.typed.TypedAdapter;
 
 /// Sets up a [ServiceReplica] during startup: a replica of a [ServiceMachine], and its worker.
-final class ServiceContents<S, E> implements NodeSetup.Contents<ServiceReplica<S, E>> {
+final class ServiceKind<S, E> implements NodeSetup.Kind<ServiceReplica<S, E>> {
   private final NodeSetup setup;
   private final ServiceTypes<S, E> types;
   private final ServiceMonitor activity;
   private final TypedAdapter<ServiceMachine<S, E>, ServiceEntry> machine;
-  private final ReplicaContents<ServiceMachine<S, E>, ServiceEntry, Outcome> replica;
+  private final ReplicaKind<ServiceMachine<S, E>, ServiceEntry, Outcome> replica;
 
-  ServiceContents(NodeSetup setup, ServiceTypes<S, E> types, ServiceMachine.Capacities capacities) {
+  ServiceKind(NodeSetup setup, ServiceTypes<S, E> types, ServiceMachine.Capacities capacities) {
     this.setup = setup;
     setup.runsService = true;
     this.types = types;
     ServiceMonitor shared = new ServiceMonitor(types);
     this.activity = shared;
     this.machine = new TypedAdapter<>(() -> new ServiceMachine<>(types, shared, capacities));
-    this.replica = new ReplicaContents<>(setup, new MachineAccess.Simple<>(machine));
+    this.replica = new ReplicaKind<>(setup, new MachineAccess.Simple<>(machine));
   }
 
   @Override

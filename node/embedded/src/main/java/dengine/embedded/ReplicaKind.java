@@ -12,13 +12,13 @@ import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 
 /// Sets up the state machine and the sessions of a [Replica] during startup.
-final class ReplicaContents<M, C, R extends @Nullable Object>
-    implements NodeSetup.Contents<Replica<M, C, R>> {
+final class ReplicaKind<M, C, R extends @Nullable Object>
+    implements NodeSetup.Kind<Replica<M, C, R>> {
   private final NodeSetup setup;
   private final MachineAccess<M, C> access;
   private final Submitter submitter;
 
-  ReplicaContents(NodeSetup setup, MachineAccess<M, C> access) {
+  ReplicaKind(NodeSetup setup, MachineAccess<M, C> access) {
     this.setup = setup;
     this.access = access;
     // Not from the builder's random source: with a fixed seed, a restart would reuse the session.
