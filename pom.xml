@@ -637,7 +637,7 @@
             <excludePackageNames>
               dengine.api.expiry, dengine.api.scope, dengine.cli.*, dengine.client.*, dengine.engine.apply, dengine.engine.event,
               dengine.raft.pacing,
-              dengine.engine.application,
+              dengine.embedded.*, dengine.engine.application,
               dengine.engine.file, dengine.engine.identity, dengine.engine.latency, dengine.engine.log, dengine.engine.loop, dengine.engine.memory,
               dengine.engine.quota, dengine.engine.recovery, dengine.engine.replica, dengine.engine.snapshot, dengine.etcd.*,
               dengine.grpc.*, dengine.kv.access, dengine.kv.command, dengine.kv.dedup, dengine.kv.encoding, dengine.kv.heap,

@@ -27,6 +27,9 @@ import dengine.api.Watch;
 import dengine.api.WatchOptions;
 import dengine.api.expiry.Expiry;
 import dengine.api.scope.RecipeScope;
+import dengine.embedded.request.AccessGate;
+import dengine.embedded.request.EmbeddedAuth;
+import dengine.embedded.request.StoreService;
 import dengine.engine.Node;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
@@ -264,7 +267,7 @@ public final class EmbeddedClient implements Client, CallerAware {
 
   /// Counts the failed calls of all clients of this engine.
   public FailedCalls failedCalls() {
-    return service.writes().errors().counted();
+    return service.writes().errors().counted(FailedCalls::new);
   }
 
   /// On [EmbeddedEngine#client], closes the engine; see [EmbeddedEngine#close].

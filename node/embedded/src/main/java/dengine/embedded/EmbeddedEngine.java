@@ -1,6 +1,17 @@
 package dengine.embedded;
 
 import dengine.api.Admin;
+import dengine.embedded.request.AccessGate;
+import dengine.embedded.request.EmbeddedAuth;
+import dengine.embedded.request.NodeErrors;
+import dengine.embedded.request.NodeReads;
+import dengine.embedded.request.ReadPermissions;
+import dengine.embedded.request.ReadQueues;
+import dengine.embedded.request.StoreReads;
+import dengine.embedded.request.StoreService;
+import dengine.embedded.request.StoreWatches;
+import dengine.embedded.request.StoreWrites;
+import dengine.embedded.request.UnchangedKeys;
 import dengine.engine.Node;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;

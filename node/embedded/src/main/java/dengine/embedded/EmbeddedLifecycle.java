@@ -5,6 +5,8 @@ import dengine.api.Leader;
 import dengine.api.Lifecycle;
 import dengine.api.Member;
 import dengine.api.NodeState;
+import dengine.embedded.request.ClusterView;
+import dengine.embedded.request.NodeErrors;
 import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.raft.RoleChange;

@@ -3,6 +3,8 @@ package dengine.embedded;
 import dengine.api.Admin;
 import dengine.api.Leader;
 import dengine.api.Lifecycle;
+import dengine.embedded.request.ClusterView;
+import dengine.embedded.request.NodeErrors;
 import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeStatus;

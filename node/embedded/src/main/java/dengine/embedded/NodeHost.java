@@ -1,5 +1,6 @@
 package dengine.embedded;
 
+import dengine.embedded.request.ClusterView;
 import dengine.engine.Node;
 import dengine.operations.Operations;
 import dengine.storage.StorageOptions;

@@ -1,6 +1,7 @@
 package dengine.embedded;
 
 import dengine.api.EngineStoppedException;
+import dengine.embedded.request.ClusterView;
 import dengine.engine.Node;
 import dengine.engine.NodeBuilder;
 import dengine.engine.NodeOptions;
@@ -28,6 +29,7 @@ import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The one path from settings to a running node, for the server, [EmbeddedEngine] and [Replica]. It
@@ -257,7 +259,13 @@ final class NodeSetup {
     return new NodeHost(
         located,
         node,
-        new ClusterView(node, located.members(), located.raft().electionTimeout()),
+        new ClusterView(
+            node,
+            located.members().stream()
+                .collect(
+                    Collectors.toMap(
+                        MemberAddress::id, MemberAddress::address, (first, same) -> first)),
+            located.raft().electionTimeout()),
         shutdown,
         operations,
         storage == null ? Optional.of(storageOptions) : Optional.empty(),

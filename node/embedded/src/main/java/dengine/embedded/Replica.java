@@ -6,6 +6,8 @@ import dengine.api.InvalidRequestException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.ReadPolicy;
 import dengine.api.ResultUnavailableException;
+import dengine.embedded.request.NodeErrors;
+import dengine.embedded.request.ReplicaReads;
 import dengine.engine.Completion;
 import dengine.engine.NodeException;
 import dengine.engine.spi.Clock;
@@ -353,7 +355,7 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
 
   @Override
   FailedCalls failedCalls() {
-    return errors.counted();
+    return errors.counted(FailedCalls::new);
   }
 
   Submitter submitter() {

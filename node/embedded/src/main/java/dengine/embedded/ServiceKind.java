@@ -1,5 +1,6 @@
 package dengine.embedded;
 
+import dengine.embedded.request.RemoteCallers;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.machine.service.EventCursor;
@@ -47,7 +48,8 @@ final class ServiceKind<S, E> implements NodeSetup.Kind<ServiceReplica<S, E>> {
             host.node(), setup.execution, feed(machine), activity, inner::submitAsLeader);
     worker.start();
     var service = new RunningService<>(inner, types, activity, worker);
-    return new ServiceReplica<>(host, service, new RemoteCallers(service, host, setup.execution));
+    return new ServiceReplica<>(
+        host, service, new RemoteCallers(service, host.node(), host.cluster(), setup.execution));
   }
 
   private static EventCursor.Feed feed(TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine) {

@@ -3,6 +3,8 @@ package dengine.embedded;
 import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.RangeQuery;
+import dengine.embedded.request.AccessGate;
+import dengine.embedded.request.AuthRevisionFile;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;

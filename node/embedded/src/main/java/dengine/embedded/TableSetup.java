@@ -1,5 +1,7 @@
 package dengine.embedded;
 
+import dengine.embedded.request.NodeReads;
+import dengine.embedded.request.RemoteCallers;
 import dengine.engine.Node;
 import dengine.grpc.service.ReplicatedService;
 import dengine.kv.KeyValueStore;
@@ -85,7 +87,8 @@ final class TableSetup {
 
   List<ReplicatedService> remoteCallers(NodeHost host, TableServices services) {
     return services.all().stream()
-        .<ReplicatedService>map(service -> new RemoteCallers(service, host, setup.execution))
+        .<ReplicatedService>map(
+            service -> new RemoteCallers(service, host.node(), host.cluster(), setup.execution))
         .toList();
   }
 }

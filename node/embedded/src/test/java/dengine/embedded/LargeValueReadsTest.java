@@ -7,6 +7,7 @@ import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.api.RateLimitedException;
 import dengine.api.ReadPolicy;
+import dengine.embedded.request.ReadQueues;
 import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
 import dengine.kv.access.Caller;

@@ -8,6 +8,7 @@ import dengine.api.KeyRange;
 import dengine.api.RangeQuery;
 import dengine.api.RateLimitedException;
 import dengine.api.ReadPolicy;
+import dengine.embedded.request.ReadQueues;
 import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
 import dengine.kv.access.Caller;

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.ClusterMember;
 import dengine.api.ClusterMember.Standing;
@@ -21,28 +21,29 @@ import org.jspecify.annotations.Nullable;
 
 /// This node's view of the members, their addresses and the leader. It uses the replicated
 /// membership, and falls back to the node's own configuration.
-final class ClusterView {
+public final class ClusterView {
 
   private final Node node;
-  private final List<MemberAddress> configured;
+  private final Map<Integer, String> configured;
   private final Duration electionTimeout;
 
   /// Addresses from the members that added this node, used until it has the configuration in its
   /// log.
   private volatile Map<Integer, String> joined = Map.of();
 
-  ClusterView(Node node, List<MemberAddress> configured, Duration electionTimeout) {
+  /// @param configured the addresses of the initial members, by id
+  public ClusterView(Node node, Map<Integer, String> configured, Duration electionTimeout) {
     this.node = node;
     this.configured = configured;
     this.electionTimeout = electionTimeout;
   }
 
   /// Takes over the addresses that the cluster gave to this node when it joined.
-  void joined(Map<Integer, String> others) {
+  public void joined(Map<Integer, String> others) {
     joined = Map.copyOf(others);
   }
 
-  String address(int id) {
+  public String address(int id) {
     return address(node.membership().membership(), id);
   }
 
@@ -56,15 +57,12 @@ final class ClusterView {
   }
 
   private Optional<String> configuredAddress(int id) {
-    return configured.stream()
-        .filter(member -> member.id() == id)
-        .map(MemberAddress::address)
-        .findFirst();
+    return Optional.ofNullable(configured.get(id));
   }
 
   /// The configured address of a single node, if the cluster's configuration has another one or
   /// none.
-  Optional<String> movedAlone() {
+  public Optional<String> movedAlone() {
     Membership membership = node.membership().membership();
     String written = membership.member(node.id()).address();
     return membership.members().equals(List.of(node.id()))
@@ -82,7 +80,7 @@ final class ClusterView {
 
   /// The leader, if it serves: it has applied everything that was committed before its term. This
   /// node knows that of another one when it has applied an entry of that term itself.
-  Optional<Leader> leader() {
+  public Optional<Leader> leader() {
     RoleChange now = node.role();
     Condition seen = node.condition();
     boolean follows = seen.term() == now.term() && seen.firstCommit() != 0;
@@ -105,12 +103,12 @@ final class ClusterView {
   }
 
   /// The configuration for operators. On the leader it has the lag and the silence of each member.
-  ClusterMembership view() {
+  public ClusterMembership view() {
     return view(node.membership(), node.isLeading() ? contacts(node.status()) : Map.of());
   }
 
   /// A configuration for listeners, without lags.
-  ClusterMembership view(Configuration now) {
+  public ClusterMembership view(Configuration now) {
     return view(now, Map.of());
   }
 

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.Bytes;
 import dengine.api.KeyValue;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// as new as the data; see [GuardedStore].
 ///
 /// @param queues runs the asynchronous reads that would stall a thread of the node
-record StoreReads(
+public record StoreReads(
     Node node,
     GuardedStore store,
     ReadPermissions permissions,

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.Bytes;
 import dengine.api.ClusterVersionException;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Turns write requests into log entries: it checks the limits, encodes each request once, proposes
 /// it and translates its result. Thread-safe.
-record StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
+public record StoreWrites(Node node, GuardedStore store, NodeErrors errors) {
 
   /// Starts a write. A rejection is returned as a failed future.
   <T> CompletableFuture<T> submit(Request.Write<T> request, RequestContext context) {

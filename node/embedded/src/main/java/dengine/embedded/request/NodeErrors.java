@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /// Translates the node's failures to exceptions of the API, and counts them. Any thread.
-final class NodeErrors {
+public final class NodeErrors {
 
   /// Long enough for a full queue to drain considerably.
   private static final Duration RETRY_AFTER = Duration.ofMillis(20);
@@ -39,18 +39,23 @@ final class NodeErrors {
   private final LongAdder unknown = new LongAdder();
   private final LongAdder other = new LongAdder();
 
-  NodeErrors(ClusterView cluster) {
+  public NodeErrors(ClusterView cluster) {
     this.cluster = cluster;
   }
 
+  /// Receives the numbers of failures.
+  public interface Counts<T> {
+    T of(long overloaded, long notLeader, long unavailable, long unknown, long other);
+  }
+
   /// Failures so far.
-  FailedCalls counted() {
-    return new FailedCalls(
+  public <T> T counted(Counts<T> counts) {
+    return counts.of(
         overloaded.sum(), notLeader.sum(), unavailable.sum(), unknown.sum(), other.sum());
   }
 
   /// Makes a blocking call to the node, and translates its failure.
-  <T> T call(Supplier<T> call) {
+  public <T> T call(Supplier<T> call) {
     try {
       return call.get();
     } catch (NodeException failure) {
@@ -59,7 +64,7 @@ final class NodeErrors {
   }
 
   /// The same for a call without a result.
-  void run(Runnable call) {
+  public void run(Runnable call) {
     try {
       call.run();
     } catch (NodeException failure) {
@@ -67,7 +72,7 @@ final class NodeErrors {
     }
   }
 
-  DEngineException toException(NodeException failure) {
+  public DEngineException toException(NodeException failure) {
     DEngineException exception = translated(failure);
     counter(exception).increment();
     return exception;

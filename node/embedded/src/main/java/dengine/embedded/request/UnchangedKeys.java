@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
@@ -20,7 +20,7 @@ import java.util.Optional;
 /// A missing key proves nothing, because deleted keys leave no trace. Neither does a revision from
 /// before a restore: its client may have seen writes that were lost. After a client's compaction,
 /// the watch fails as in etcd.
-final class UnchangedKeys {
+public final class UnchangedKeys {
 
   /// Each compaction during the lookup makes it start again.
   private static final int MAX_ATTEMPTS = 8;
@@ -31,7 +31,7 @@ final class UnchangedKeys {
   ///
   /// @throws ClusterUnavailableException if that is unknown until the current batch or snapshot has
   ///     been applied
-  static Optional<Skip> skip(KeyValueStore store, Bytes key, long from) {
+  public static Optional<Skip> skip(KeyValueStore store, Bytes key, long from) {
     if (from < store.history().compacted() || from <= RestoreMark.revision(store)) {
       return Optional.empty();
     }

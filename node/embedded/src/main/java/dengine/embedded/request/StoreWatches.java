@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.KeyRange;
 import dengine.api.Watch;
@@ -13,7 +13,8 @@ import dengine.kv.watch.Watches;
 import java.util.concurrent.CompletableFuture;
 
 /// Starts watches. A watch ends when its caller loses the permission to read its keys.
-record StoreWatches(Node node, GuardedStore store, Watches watches, ReadPermissions permissions) {
+public record StoreWatches(
+    Node node, GuardedStore store, Watches watches, ReadPermissions permissions) {
 
   CompletableFuture<Watch> start(Watched what, WatchOptions options, RequestContext context) {
     Caller caller = context.caller();

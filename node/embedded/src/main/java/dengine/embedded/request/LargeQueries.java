@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.InvalidRequestException;
 import dengine.api.RangeQuery;

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.kv.access.AccessRules;
 import java.util.function.UnaryOperator;

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.ReadPolicy;
 import dengine.engine.Node;
@@ -10,17 +10,17 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the queries of a [Replica], on any node. Any thread.
+/// Runs the queries of a `Replica`, on any node. Any thread.
 ///
 /// @param callbacks runs asynchronous queries and completes their futures
-record ReplicaReads(NodeReads reads, Executor callbacks, ReadLane lane) {
+public record ReplicaReads(NodeReads reads, Executor callbacks, ReadLane lane) {
   private static final int MIN_RUNNING = 4;
   private static final int MAX_WAITING = 1 << 16;
 
   /// Holds a result, which may be null.
   private record Found<T extends @Nullable Object>(T value) {}
 
-  ReplicaReads(Node node, NodeErrors errors, Executor callbacks) {
+  public ReplicaReads(Node node, NodeErrors errors, Executor callbacks) {
     this(
         new NodeReads(node, errors),
         callbacks,
@@ -34,11 +34,12 @@ record ReplicaReads(NodeReads reads, Executor callbacks, ReadLane lane) {
     return RequestContext.ofApplication(deadline).withForwarding();
   }
 
-  <T extends @Nullable Object> T read(Supplier<T> query, ReadPolicy policy, Duration deadline) {
+  public <T extends @Nullable Object> T read(
+      Supplier<T> query, ReadPolicy policy, Duration deadline) {
     return reads.read(context(deadline), effective(policy), () -> new Found<>(query.get())).value();
   }
 
-  <T extends @Nullable Object> CompletableFuture<T> readAsync(
+  public <T extends @Nullable Object> CompletableFuture<T> readAsync(
       Supplier<T> query, ReadPolicy policy, Duration deadline) {
     Supplier<Found<T>> lookup = () -> new Found<>(query.get());
     CompletableFuture<T> result = new CompletableFuture<>();

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import java.util.ArrayDeque;
 import java.util.Queue;

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// A local call waits for a leader until its deadline. A remote caller is better served by another
 /// node, because this one may be partitioned. So a node without a leader rejects new calls, and
 /// gives up the pending ones that the caller can retry.
-final class RemoteCallers implements ReplicatedService {
+public final class RemoteCallers implements ReplicatedService {
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /// A larger request is not parsed on the network's thread, which may also carry heartbeats.
@@ -60,10 +60,11 @@ final class RemoteCallers implements ReplicatedService {
   private final AtomicBoolean isOpen = new AtomicBoolean();
   private final ServiceInspector inspector;
 
-  RemoteCallers(ServiceEndpoint<?, ?> service, NodeHost host, Execution execution) {
+  public RemoteCallers(
+      ServiceEndpoint<?, ?> service, Node node, ClusterView cluster, Execution execution) {
     this.service = service;
-    this.node = host.node();
-    this.cluster = host.cluster();
+    this.node = node;
+    this.cluster = cluster;
     this.execution = execution;
     this.inspector = new Inspector(service);
     this.fetches = new EventFetches(service.worker(), node, MAX_SUBSCRIBERS);

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.api.PermissionDeniedException;
@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The cost of a read is not known in advance. It starts as if it were cheap, and is abandoned and
 /// moved to a slower lane if it is not. Thread-safe.
-final class ReadQueues {
+public final class ReadQueues {
 
   /// The most large range reads that wait, and the most point reads that wait for the disk.
-  static final int MAX_WAITING = 4096;
+  public static final int MAX_WAITING = 4096;
 
   /// The most point reads that wait for the disk at the same time. The lanes of a store on disk
   /// share 16 threads with the task that applies entries, so together they must use fewer.
-  static final int MAX_POINT_READS = 4;
+  public static final int MAX_POINT_READS = 4;
 
   private static final int MAX_SMALL_ON_DISK = 6;
 
@@ -41,7 +41,7 @@ final class ReadQueues {
   static final int SMALL_PAGE_BYTES = 1 << 20;
 
   /// Copying a larger value takes longer than handing its read to another thread.
-  static final int SMALL_VALUE_BYTES = 32 << 10;
+  public static final int SMALL_VALUE_BYTES = 32 << 10;
 
   /// After a large value, point reads are queued until this many in a row have been small.
   static final int SMALL_VALUES_IN_A_ROW = 64;
@@ -70,7 +70,8 @@ final class ReadQueues {
   /// Uses as many threads as the machine's CPUs and the memory budget allow.
   ///
   /// @param waitsForDisk whether a read may wait, and so leave its CPU to another
-  static ReadQueues of(Executor threads, Clock clock, MemoryBudget memory, boolean waitsForDisk) {
+  public static ReadQueues of(
+      Executor threads, Clock clock, MemoryBudget memory, boolean waitsForDisk) {
     int cores = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     long large = MemoryShare.LARGE_RANGE_READS.of(memory);
     return new ReadQueues(

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import static dengine.kv.request.Futures.then;
 
@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 
 /// Executes the requests of every protocol and of the embedded clients. It passes each one to the
 /// writes, the reads or the watches, and sequences those that take several steps.
-record StoreService(
+public record StoreService(
     Node node,
     GuardedStore store,
     StoreWrites writes,
@@ -79,7 +79,7 @@ record StoreService(
 
   /// Runs a request on the calling thread, and returns its result. Not for leases and watches,
   /// whose steps cannot block.
-  <T> T call(Request<T> request, RequestContext context) {
+  public <T> T call(Request<T> request, RequestContext context) {
     return switch (request) {
       case Request.ValueWrite<T> write
           when context.viaLeader() && writes.needsRemainingTtl(write) ->

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs lookups on a node's state once their [ReadPolicy] is satisfied, for the key-value store and
-/// for a [Replica] alike. A lookup may run more than once. Any thread.
-record NodeReads(Node node, NodeErrors errors) {
+/// for a `Replica` alike. A lookup may run more than once. Any thread.
+public record NodeReads(Node node, NodeErrors errors) {
 
   /// Runs the lookup on the calling thread.
   <T> T read(RequestContext context, ReadPolicy policy, Supplier<T> lookup) {
@@ -35,7 +35,7 @@ record NodeReads(Node node, NodeErrors errors) {
   /// of an `EVENTUAL` read, are then thrown instead of returned.
   ///
   /// @param where runs the lookup after a wait: a large one must not delay the event loop
-  <T> CompletableFuture<T> readAsync(
+  public <T> CompletableFuture<T> readAsync(
       RequestContext context, ReadPolicy policy, Supplier<T> lookup, Executor where) {
     T local = locally(context, policy, lookup);
     if (local != null) {
@@ -125,7 +125,7 @@ record NodeReads(Node node, NodeErrors errors) {
     return false;
   }
 
-  static boolean isRepairing(Node node) {
+  public static boolean isRepairing(Node node) {
     return node.replicas()
         .member(node.id())
         .filter(it -> it.state() == State.REPAIRING)

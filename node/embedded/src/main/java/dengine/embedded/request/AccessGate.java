@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.engine.Node;
 import dengine.kv.access.GuardedStore;
@@ -9,7 +9,7 @@ import java.util.Optional;
 /// After a restart, the state may be older than the rules that the node last saw. A node that joins
 /// or has lost its disk has no rules until it catches up, so it would serve data without
 /// authentication.
-final class AccessGate {
+public final class AccessGate {
 
   private final Optional<AuthRevisionFile> mark;
   private final long leastRevision;
@@ -17,13 +17,13 @@ final class AccessGate {
 
   /// @param mark what the node remembers of its last life; empty for storage that the application
   ///     has made, which remembers nothing
-  AccessGate(Optional<AuthRevisionFile> mark) {
+  public AccessGate(Optional<AuthRevisionFile> mark) {
     this.mark = mark;
     this.leastRevision = mark.map(AuthRevisionFile::read).orElse(0L);
     this.open = mark.isEmpty();
   }
 
-  boolean isOpen(GuardedStore store, Node node) {
+  public boolean isOpen(GuardedStore store, Node node) {
     if (open) {
       return true;
     }

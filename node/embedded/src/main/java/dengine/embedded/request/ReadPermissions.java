@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.Bytes;
 import dengine.api.KeyRange;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// Checks a reader against the store's current rules. Each method throws
 /// [dengine.api.PermissionDeniedException], and permits everything to the application, whose caller
 /// is null.
-record ReadPermissions(GuardedStore store) {
+public record ReadPermissions(GuardedStore store) {
 
   void check(@Nullable Caller caller, Bytes key) {
     AccessRules rules = store.rules();

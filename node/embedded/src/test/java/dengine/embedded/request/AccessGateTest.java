@@ -1,8 +1,11 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EngineConfig;
+import dengine.embedded.MemberAddress;
 import dengine.kv.access.CallerAware;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.engine.Node;
 import dengine.engine.NodeException;
@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 /// Runs one administrative call, and retries it while the leader rejects it for a reason that can
 /// pass. A rejected attempt has changed nothing. If time runs out, the caller gets the last
 /// rejection. Owned by the calling thread, which it blocks.
-final class AdminRetries {
+public final class AdminRetries {
 
   private static final Duration PAUSE = Duration.ofMillis(20);
 
@@ -31,14 +31,14 @@ final class AdminRetries {
   private Duration left;
   private int failedTransfers;
 
-  AdminRetries(Node node, Duration deadline) {
+  public AdminRetries(Node node, Duration deadline) {
     this.node = node;
     this.deadline = deadline;
     this.left = deadline;
   }
 
   /// Waits for other changes and transfers to end, and for members to respond and catch up.
-  long changeMembership(MembershipChange change) {
+  public long changeMembership(MembershipChange change) {
     return retry(
         () -> node.changeMembership(change, left),
         rejection ->
@@ -50,7 +50,7 @@ final class AdminRetries {
   }
 
   /// Waits for members that have not reported their version, as after a restart.
-  ClusterVersion upgrade() {
+  public ClusterVersion upgrade() {
     try {
       return node.upgrade(left);
     } catch (NodeException.Refused rejected) {
@@ -64,7 +64,7 @@ final class AdminRetries {
   }
 
   /// Waits for another transfer to end, and for a target that was too slow to catch up.
-  void transferLeadership(int to) {
+  public void transferLeadership(int to) {
     var unused =
         retry(
             () -> {

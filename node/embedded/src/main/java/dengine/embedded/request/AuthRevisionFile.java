@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.engine.file.PortableFiles;
 import java.io.IOException;
@@ -10,7 +10,7 @@ import java.nio.file.Path;
 /// Persists the revision of the last change to users and roles that this node saw. After a restart,
 /// the state in memory is older until the node catches up. The node must not serve clients under
 /// those older rules, which may not require authentication.
-final class AuthRevisionFile {
+public final class AuthRevisionFile {
 
   /// There is no mark: the node has never known the rules of its cluster.
   static final long NONE = -1;
@@ -21,7 +21,7 @@ final class AuthRevisionFile {
   private final Path file;
   private long written;
 
-  AuthRevisionFile(Path directory) {
+  public AuthRevisionFile(Path directory) {
     this.file = directory.resolve(NAME);
     // Replaying the log after a restart repeats earlier changes. A corrupt mark is replaced.
     long found = read();
@@ -45,7 +45,7 @@ final class AuthRevisionFile {
 
   /// Writes a revision durably, before a caller is told of the change. An earlier one than the last
   /// changes nothing.
-  synchronized void write(long revision) {
+  public synchronized void write(long revision) {
     if (revision < written) {
       return;
     }

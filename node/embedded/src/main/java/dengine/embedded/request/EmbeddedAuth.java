@@ -1,4 +1,4 @@
-package dengine.embedded;
+package dengine.embedded.request;
 
 import dengine.api.Auth;
 import dengine.api.InvalidRequestException;
@@ -21,7 +21,8 @@ import java.util.function.Function;
 /// one change out of several calls.
 ///
 /// @param store only for its revision
-record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], PasswordHash> hasher)
+public record EmbeddedAuth(
+    RulesEditor editor, KeyValueStore store, Function<char[], PasswordHash> hasher)
     implements Auth {
 
   private static final int SHORTEST_PASSWORD = 8;
@@ -31,7 +32,7 @@ record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], Pa
   /// The cluster's users and roles.
   ///
   /// @param context of the caller who changes them
-  EmbeddedAuth(StoreService service, RequestContext context) {
+  public EmbeddedAuth(StoreService service, RequestContext context) {
     this(
         new ReplicatedRules(service, context),
         service.store(),
@@ -39,13 +40,13 @@ record EmbeddedAuth(RulesEditor editor, KeyValueStore store, Function<char[], Pa
   }
 
   /// The same without a minimum length for passwords, as in etcd. An empty one is still rejected.
-  EmbeddedAuth withShortPasswords() {
+  public EmbeddedAuth withShortPasswords() {
     return new EmbeddedAuth(editor, store, password -> hash(password, 1));
   }
 
   /// Runs the steps on a draft of the rules, and stores the result unless they throw. They run
   /// again if another caller has changed the rules in the meantime.
-  void atomically(Consumer<Auth> steps) {
+  public void atomically(Consumer<Auth> steps) {
     // Hashing takes so long that an attempt which repeated it would lose every race.
     Map<CharBuffer, PasswordHash> hashes = new HashMap<>();
     Function<char[], PasswordHash> once =
