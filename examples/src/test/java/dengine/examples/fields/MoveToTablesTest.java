@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs the example in docs/tables.md that moves a service with plain fields into tables.
+/// Runs the example in docs/plain-fields.md that moves a service with plain fields into tables.
 final class MoveToTablesTest {
 
   record Import(List<Integer> seats) implements Command<Long> {}
