@@ -86,7 +86,11 @@ public record Limits(
   // rejection.
   /// The field of a rejection for a revision that the store has not reached. Internal: public for
   /// the etcd module.
-  @ApiStatus.Internal public static final String REVISION = "revision";
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public static final String REVISION = "revision";
 
   static final String VALUE_BYTES = "value bytes";
   static final String EXPECTED_BYTES = "expected bytes";
@@ -231,7 +235,10 @@ public record Limits(
 
   /// Whether a request was rejected for its size or that of a value. Internal: public for the etcd
   /// module.
+  ///
+  /// @hidden
   @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
   public static boolean isTooLarge(InvalidRequestException rejection) {
     return rejection
         .field()

@@ -26,7 +26,10 @@ public sealed interface LeaseRequest {
 
     /// How the rejection begins if the id is in use. It has no error code of its own, so this text
     /// is part of the protocol. Internal: public for the store and the client.
+    ///
+    /// @hidden
     @ApiStatus.Internal
+    @SuppressWarnings({"exports", "InvalidBlockTag"})
     public static String inUse(long id) {
       return "there is a lease " + Long.toHexString(id) + " already";
     }

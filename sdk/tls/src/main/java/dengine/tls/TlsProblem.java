@@ -48,8 +48,10 @@ public enum TlsProblem {
     this.text = text;
   }
 
-  /// How a node's response to a plaintext connection begins. Internal: public for the gRPC module.
-  @ApiStatus.Internal public static final String PLAINTEXT_REJECTED = "this port takes TLS only";
+  /// How a node's response to a plaintext connection begins.
+  ///
+  /// @hidden
+  public static final String PLAINTEXT_REJECTED = "this port takes TLS only";
 
   /// Classifies a connection failure.
   ///

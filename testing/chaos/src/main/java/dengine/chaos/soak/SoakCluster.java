@@ -45,7 +45,6 @@ public final class SoakCluster implements AutoCloseable {
       [limits]
       max_data_size = "16MiB"
       [monitoring]
-      http_address = "%s"
       """;
 
   private final ProcessCluster processes;
@@ -79,7 +78,9 @@ public final class SoakCluster implements AutoCloseable {
     // This mode also accepts the plaintext of the etcd clients.
     processes.reconfigure(
         node ->
-            SETTINGS.formatted(Objects.requireNonNull(monitoring.get(node)).address())
+            SETTINGS
+                + "http_address = \"%s\"\n"
+                    .formatted(Objects.requireNonNull(monitoring.get(node)).address())
                 + certificates.settings(node, TlsMode.PREFER)
                 + setup.settings());
     processes.connectBy(Optional.of(certificates.client()));
@@ -116,7 +117,9 @@ public final class SoakCluster implements AutoCloseable {
         .ignoreExceptionsInstanceOf(DEngineException.class)
         .until(
             () -> {
-              admin.transferLeadership(next);
+              if (!processes.leader().equals(Optional.of(next))) {
+                admin.transferLeadership(next);
+              }
               return true;
             });
     if (next == RESTARTED) {

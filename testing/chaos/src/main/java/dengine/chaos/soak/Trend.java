@@ -7,7 +7,7 @@ import java.util.List;
 /// first quarter is left out, because caches and bounded tables are still filling.
 public record Trend(Resource resource, long second, long third, long fourth) {
 
-  /// @param samples at least four, evenly spread over the run
+  /// Summarizes at least four samples, which are evenly spread over the run.
   public static Trend of(Resource resource, List<Long> samples) {
     int quarter = samples.size() / 4;
     List<Long> rest = samples.subList(samples.size() - 3 * quarter, samples.size());
