@@ -3,6 +3,7 @@ package dengine.rocksdb;
 import dengine.api.Bytes;
 import dengine.kv.lease.LeaseTable;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
@@ -67,19 +68,19 @@ final class LeaseRecords {
         ReadOptions options = new ReadOptions().setIterateUpperBound(end);
         RocksIterator entries = database.db.newIterator(options)) {
       for (entries.seek(new byte[] {LEASE}); entries.isValid(); entries.next()) {
-        read(database, entries.key(), entries.value(), leases);
+        read(database.path, entries.key(), entries.value(), leases);
       }
       database.check(entries);
     }
     return leases;
   }
 
-  private static void read(Database database, byte[] key, byte[] value, LeaseTable leases) {
+  static void read(Path database, byte[] key, byte[] value, LeaseTable leases) {
     boolean isLease = key[0] == LEASE && key.length == ID_BYTES && value.length >= LEASE_BYTES;
     boolean isKey = key[0] == LEASED_KEY && key.length > ID_BYTES;
     long id = isLease || isKey ? ByteBuffer.wrap(key, 1, Long.BYTES).getLong() : 0;
     if (id < 1 || (isKey && !leases.has(id))) {
-      throw RocksErrors.corrupt(database.path, "an invalid lease or leased key");
+      throw RocksErrors.corrupt(database, "an invalid lease or leased key");
     }
     if (isLease) {
       ByteBuffer times = ByteBuffer.wrap(value);
@@ -90,7 +91,7 @@ final class LeaseRecords {
               times.getLong(),
               Arrays.copyOfRange(value, LEASE_BYTES, value.length));
       if (!stored.isValid()) {
-        throw RocksErrors.corrupt(database.path, "an invalid deduplication cache");
+        throw RocksErrors.corrupt(database, "an invalid deduplication cache");
       }
       leases.load(stored);
     } else {

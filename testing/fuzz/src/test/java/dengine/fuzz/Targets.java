@@ -38,6 +38,7 @@ import dengine.storage.SnapshotTarget;
 import dengine.storage.VoteTarget;
 import dengine.tables.TableFormats;
 import dengine.tables.TablesTarget;
+import dengine.tables.runner.RowFormats;
 import dengine.tls.PemFormats;
 import java.util.List;
 
@@ -76,7 +77,7 @@ final class Targets {
               OutcomeFormats::formats,
               QuarantineFormats::formats,
               RocksFormats::formats),
-          new FormatsTarget("table-parts", TableFormats::formats),
+          new FormatsTarget("table-parts", TableFormats::formats, RowFormats::formats),
           new FormatsTarget("type-graph", TypeGraphFormats::formats),
           new FormatsTarget("request-frames", DirectFormats::formats),
           new FormatsTarget("headers", HeaderFormats::formats),

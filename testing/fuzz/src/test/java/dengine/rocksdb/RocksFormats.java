@@ -10,6 +10,7 @@ import dengine.kv.Limits;
 import dengine.kv.history.Compactions;
 import dengine.kv.history.HistoryHeader;
 import dengine.kv.history.LoggedChange;
+import dengine.kv.lease.LeaseTable;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,6 +40,11 @@ public final class RocksFormats {
         new Format('k', List.of(KeyFormat.value(expiring)), RocksFormats::indexEntry)
             .declares(StorageException.class),
         new Format('a', positions, input -> AppliedPosition.decode(input, WHERE) != null)
+            .declares(StorageException.class),
+        new Format(
+                'l',
+                List.of(ByteBuffer.allocate(16).putLong(5000).putLong(6000).array()),
+                RocksFormats::lease)
             .declares(StorageException.class),
         new Format('c', List.of(change()), RocksFormats::change),
         new Format(
@@ -78,5 +84,12 @@ public final class RocksFormats {
     var _ = KeyFormat.create(input);
     var _ = KeyFormat.deadline(input, input.length);
     return true;
+  }
+
+  private static boolean lease(byte[] value) {
+    LeaseTable leases = new LeaseTable(true);
+    LeaseRecords.read(
+        WHERE, ByteBuffer.allocate(9).put((byte) 3).putLong(7).array(), value, leases);
+    return leases.has(7);
   }
 }

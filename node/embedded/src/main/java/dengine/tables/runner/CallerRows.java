@@ -113,7 +113,7 @@ final class CallerRows {
     return slot;
   }
 
-  private static Map<Long, byte[]> results(byte[] row) {
+  static Map<Long, byte[]> results(byte[] row) {
     Map<Long, byte[]> results = new HashMap<>();
     Fields.read(
         row,

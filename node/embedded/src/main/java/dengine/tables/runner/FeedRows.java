@@ -66,7 +66,7 @@ public final class FeedRows {
     return events.subList(0, Math.min(count, events.size()));
   }
 
-  private static List<byte[]> decode(byte[] row) {
+  static List<byte[]> decode(byte[] row) {
     List<byte[]> events = new ArrayList<>();
     Fields.read(
         row,

@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -36,6 +37,14 @@ public final class Fields {
       fields.accept(new DataInputStream(new ByteArrayInputStream(bytes)));
     } catch (IOException malformed) {
       throw new UncheckedIOException(malformed);
+    }
+  }
+
+  /// Fails as [#read] does if a row is too short for its fixed fields.
+  static void requireLength(byte[] row, int bytes) {
+    if (row.length < bytes) {
+      throw new UncheckedIOException(
+          new EOFException("a row of " + row.length + " bytes is truncated"));
     }
   }
 }

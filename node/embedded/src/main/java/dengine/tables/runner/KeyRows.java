@@ -46,11 +46,14 @@ final class KeyRows {
 
   @Nullable Stored find(byte[] key) {
     byte[] value = key.length == 0 ? null : rows.layer.get(row(key));
-    return value == null
-        ? null
-        : new Stored(
-            ByteBuffer.wrap(value).getLong(),
-            StoredOutcome.decode(Arrays.copyOfRange(value, Long.BYTES, value.length)));
+    return value == null ? null : decode(value);
+  }
+
+  static Stored decode(byte[] row) {
+    Fields.requireLength(row, Long.BYTES + 1);
+    return new Stored(
+        ByteBuffer.wrap(row).getLong(),
+        StoredOutcome.decode(Arrays.copyOfRange(row, Long.BYTES, row.length)));
   }
 
   /// The rows that keep an outcome; none if the command has no key.

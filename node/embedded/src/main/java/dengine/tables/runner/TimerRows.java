@@ -111,7 +111,7 @@ public final class TimerRows {
         .array();
   }
 
-  private static byte[] encode(Stored stored) {
+  static byte[] encode(Stored stored) {
     Timer timer = stored.timer;
     return ByteBuffer.allocate(HEADER_BYTES + timer.json().length)
         .put((byte) (timer.byWallClock() ? 1 : 0))
@@ -121,7 +121,8 @@ public final class TimerRows {
         .array();
   }
 
-  private static Stored decode(String id, byte[] row) {
+  static Stored decode(String id, byte[] row) {
+    Fields.requireLength(row, HEADER_BYTES);
     ByteBuffer in = ByteBuffer.wrap(row);
     byte[] json = Arrays.copyOfRange(row, HEADER_BYTES, row.length);
     return new Stored(new Timer(id, in.get() != 0, in.getLong(), json), in.getInt());

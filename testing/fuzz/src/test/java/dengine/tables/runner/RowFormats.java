@@ -1,0 +1,43 @@
+package dengine.tables.runner;
+
+import dengine.fuzz.Format;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.StoredOutcome;
+import dengine.machine.service.Timer;
+import dengine.machine.session.SizedBytes;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The rows that a runner keeps for itself.
+public final class RowFormats {
+
+  private RowFormats() {}
+
+  /// Returns the rows of a timer, of events, of a caller and of an idempotency key.
+  public static List<Format> formats() {
+    byte[] json = Format.utf8("{\"Due\":{}}");
+    byte[] outcome = StoredOutcome.encode(new Outcome.Encoded(json));
+    byte[] timer = TimerRows.encode(new TimerRows.Stored(new Timer("id", true, 5, json), 2));
+    byte[] events = Fields.write(out -> SizedBytes.write(json, out));
+    byte[] key = ByteBuffer.allocate(Long.BYTES + outcome.length).putLong(7).put(outcome).array();
+    return Stream.of(
+            new Format('T', List.of(timer), row -> TimerRows.decode("id", row).failures() >= 0),
+            new Format('E', List.of(events), row -> !FeedRows.decode(row).isEmpty()),
+            new Format('C', List.of(caller(outcome)), row -> !CallerRows.results(row).isEmpty()),
+            new Format('K', List.of(key), row -> KeyRows.decode(row).fingerprint() != 0))
+        .map(format -> format.declares(UncheckedIOException.class).allocates(256 << 10, 20))
+        .toList();
+  }
+
+  private static byte[] caller(byte[] outcome) {
+    return Fields.write(
+        out -> {
+          out.write(new byte[4 * Long.BYTES + Integer.BYTES]); // the order, and an empty session
+          out.writeInt(1);
+          out.writeLong(1);
+          SizedBytes.write(outcome, out);
+        });
+  }
+}
