@@ -4,27 +4,25 @@ import dengine.api.DEngineException;
 import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ProcessCluster;
 import dengine.chaos.cluster.ServerLog;
-import dengine.chaos.coordination.PassingClient;
 import dengine.chaos.soak.Resource;
 import dengine.chaos.soak.SoakCluster;
 import dengine.chaos.soak.SoakNode;
 import dengine.chaos.soak.Trend;
-import dengine.chaos.soak.Visits;
+import dengine.chaos.soak.Visitors;
 import dengine.chaos.workload.BurstWorkload;
 import dengine.client.GrpcClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.LongStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -42,6 +40,9 @@ final class SoakCommand implements Callable<Integer> {
 
   private static final int WRITERS = 20;
   private static final int FOOTPRINTS = 120;
+
+  /// Every kind of work must succeed in each of these parts of a run.
+  private static final int PARTS = 8;
 
   /// Each of the steady nodes must have logged these.
   private static final List<String> REQUIRED_EVENTS =
@@ -105,8 +106,9 @@ final class SoakCommand implements Callable<Integer> {
       ProcessCluster processes = cluster.processes();
       processes.awaitServing(SoakCluster.PATIENCE);
       try (GrpcClient client =
-          processes.client(processes.endpoints()).deadline(Duration.ofSeconds(30)).connect()) {
-        return new Run(cluster, client).run() ? 0 : 1;
+              processes.client(processes.endpoints()).deadline(Duration.ofSeconds(30)).connect();
+          var visitors = new Visitors(cluster, seed)) {
+        return new Run(cluster, client, visitors).run() ? 0 : 1;
       }
     }
   }
@@ -115,22 +117,22 @@ final class SoakCommand implements Callable<Integer> {
     private final SoakCluster cluster;
     private final GrpcClient client;
     private final BurstWorkload bursts;
-    private final Visits visits;
+    private final Visitors visitors;
     private final long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     private final List<String> failures = new ArrayList<>();
 
-    /// The visits that succeeded, of each kind of client.
-    private final long[] visitors = new long[3];
+    /// The work that had succeeded when the current part of the run began.
+    private Map<String, Long> progress = Map.of();
 
-    private long failedVisits;
+    private int part;
     private long changes;
     private long elections;
 
-    Run(SoakCluster cluster, GrpcClient client) {
+    Run(SoakCluster cluster, GrpcClient client, Visitors visitors) {
       this.cluster = cluster;
       this.client = client;
       this.bursts = new BurstWorkload(client, WRITERS, Math.max(1, keys / WRITERS), seed);
-      this.visits = new Visits(cluster.processes().endpoints(), cluster.tls());
+      this.visitors = visitors;
     }
 
     boolean run() throws Exception {
@@ -147,7 +149,7 @@ final class SoakCommand implements Callable<Integer> {
         Future<?> visiting =
             threads.submit(
                 () -> {
-                  comeAndGo();
+                  visitors.run(Duration.ofMillis(pauseMillis), end);
                   return null;
                 });
         disturb();
@@ -156,33 +158,14 @@ final class SoakCommand implements Callable<Integer> {
       } finally {
         threads.shutdownNow();
       }
+      requireProgress();
       failures.addAll(cluster.processes().failures());
       failures.addAll(bursts.lost(client));
-      visits.mismatch().ifPresent(failures::add);
+      visitors.mismatch().ifPresent(failures::add);
       for (int node : SoakCluster.STEADY) {
         judge(node);
       }
       return report();
-    }
-
-    private void comeAndGo() throws InterruptedException {
-      SplittableRandom random = new SplittableRandom(seed);
-      for (int kind = 0; end - System.nanoTime() > 0; kind = (kind + 1) % visitors.length) {
-        boolean tidy = random.nextBoolean();
-        try {
-          switch (kind) {
-            case 0 ->
-                PassingClient.visit(cluster.processes().connectForCoordination(), random, tidy);
-            case 1 -> PassingClient.visit(cluster.etcdAddresses(), random, tidy);
-            default -> visits.visit(random, tidy);
-          }
-          visitors[kind]++;
-        } catch (DEngineException duringAChange) {
-          failedVisits++;
-          System.out.println("a client of kind " + kind + " failed: " + duringAChange);
-        }
-        Thread.sleep(pauseMillis);
-      }
     }
 
     private void disturb() throws IOException, InterruptedException {
@@ -192,7 +175,26 @@ final class SoakCommand implements Callable<Integer> {
         elections += term() - term;
         cluster.disturb(client.admin());
         changes++;
+        if (PARTS * (end - System.nanoTime())
+                < (PARTS - 1 - part) * TimeUnit.SECONDS.toNanos(seconds)
+            && end - System.nanoTime() > TimeUnit.SECONDS.toNanos(changeEvery)) {
+          requireProgress();
+        }
       }
+    }
+
+    /// Ends a part of the run. A node without work would accumulate nothing.
+    private void requireProgress() {
+      Map<String, Long> now = new LinkedHashMap<>(visitors.succeeded());
+      now.put("puts", bursts.acknowledged());
+      part++;
+      now.forEach(
+          (work, count) -> {
+            if (count.equals(progress.getOrDefault(work, 0L))) {
+              failures.add("in part %d of the run, nothing succeeded of: %s".formatted(part, work));
+            }
+          });
+      progress = now;
     }
 
     private long term() {
@@ -234,25 +236,16 @@ final class SoakCommand implements Callable<Integer> {
       if (elections > maxElections) {
         failures.add(elections + " elections between the planned leader changes");
       }
-      if (LongStream.of(visitors).anyMatch(succeeded -> succeeded <= failedVisits / 2)) {
-        failures.add(
-            "%d clients failed, and only %s succeeded"
-                .formatted(failedVisits, Arrays.toString(visitors)));
-      }
-      if (bursts.acknowledged() <= keys) {
-        failures.add("no key was overwritten");
-      }
       failures.stream().limit(20).forEach(failure -> System.out.println("FAILURE " + failure));
       System.out.printf(
-          "RESULT soak passed=%s leader_changes=%d other_elections=%d puts=%d failed_puts=%d"
-              + " clients=%d failed_clients=%d%n",
+          "RESULT soak passed=%s leader_changes=%d other_elections=%d %s failed_puts=%d"
+              + " failed_visits=%d%n",
           failures.isEmpty() ? "yes" : "no",
           changes,
           elections,
-          bursts.acknowledged(),
+          progress.toString().replaceAll("[{},]", ""),
           bursts.failed(),
-          LongStream.of(visitors).sum(),
-          failedVisits);
+          visitors.failed());
       return failures.isEmpty();
     }
   }

@@ -12,41 +12,47 @@ import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/// A client that connects, uses a watch, a lease and a lock, and leaves.
+/// Uses a watch, a lease and a lock. Each visit returns whether it got both its event and the lock.
 public final class PassingClient {
   private static final Duration TTL = Duration.ofSeconds(2);
   private static final int LOCKS = 4;
 
   private PassingClient() {}
 
-  /// Visits with the native client.
+  /// Visits with the native client, and leaves it open.
   ///
-  /// @param tidy whether it releases everything before it closes its connection
-  public static void visit(TestClient.Delegating client, RandomGenerator random, boolean tidy) {
-    visit(new NativeCoordinator(client), random, tidy);
+  /// @param tidy whether it releases everything afterwards
+  public static boolean visit(TestClient.Delegating client, RandomGenerator random, boolean tidy) {
+    return visit(new NativeCoordinator(client), random, tidy);
   }
 
-  /// Visits with etcd's protocol.
-  public static void visit(List<InetSocketAddress> nodes, RandomGenerator random, boolean tidy) {
-    visit(new EtcdCoordinator(nodes), random, tidy);
+  /// Visits with etcd's protocol, on new connections.
+  public static boolean visit(List<InetSocketAddress> nodes, RandomGenerator random, boolean tidy) {
+    try (Coordinator client = new EtcdCoordinator(nodes)) {
+      return visit(client, random, tidy);
+    }
   }
 
-  private static void visit(Coordinator connected, RandomGenerator random, boolean tidy) {
-    try (Coordinator client = connected) {
-      long lease = client.grant(TTL).id();
-      // Each key is new, so that anything that is kept for a deleted key adds up.
-      String key = "/passing/" + lease;
-      long revision =
-          client.commit(Transaction.of(Operation.put(key, "", TimeToLive.of(lease)))).revision();
-      EventStream events = client.watch(KeyRange.prefix(key), revision);
-      var _ = events.poll(TTL);
+  private static boolean visit(Coordinator client, RandomGenerator random, boolean tidy) {
+    long lease = client.grant(TTL).id();
+    // Each key is new, so that anything that is kept for a deleted key adds up.
+    String key = "/passing/" + lease;
+    long revision =
+        client.commit(Transaction.of(Operation.put(key, "", TimeToLive.of(lease)))).revision();
+    EventStream events = client.watch(KeyRange.prefix(key), revision);
+    try {
+      boolean hasEvent = events.poll(TTL).isPresent();
       var _ = client.renew(lease);
       Optional<Coordinator.Lock> lock =
           client.tryLock("passing-" + random.nextInt(LOCKS), TTL, Duration.ofMillis(500));
       if (tidy) {
         lock.ifPresent(Coordinator.Lock::close);
-        events.close();
         client.revoke(lease);
+      }
+      return hasEvent && lock.isPresent();
+    } finally {
+      if (tidy) {
+        events.close();
       }
     }
   }

@@ -11,12 +11,13 @@ import dengine.machine.Table;
 import dengine.tls.TlsFiles;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.random.RandomGenerator;
 
 /// A service whose state stays the same size, however long it runs, and a client for it.
 /// Thread-safe.
-public final class Visits {
+final class Visits {
   private static final int PLACES = 200;
   private static final int COMMANDS_PER_VISIT = 20;
 
@@ -47,21 +48,29 @@ public final class Visits {
   private final LongAdder acknowledged = new LongAdder();
 
   /// Prepares the clients of a cluster.
-  public Visits(String endpoints, TlsFiles tls) {
+  Visits(String endpoints, TlsFiles tls) {
     clients = ReplicaClient.builder(Entered.class, endpoints).tls(tls);
   }
 
-  /// A new client subscribes, submits some commands, and leaves.
+  /// A new client, which the caller closes.
+  ReplicaClient<Entered> connect() {
+    return clients.connect();
+  }
+
+  /// Subscribes, submits some commands, and returns whether an event has arrived.
   ///
-  /// @param tidy whether it ends its subscription first
-  public void visit(RandomGenerator random, boolean tidy) {
-    try (ReplicaClient<Entered> client = clients.connect()) {
-      Subscription events = client.subscribe(_ -> {});
+  /// @param tidy whether it ends its subscription
+  boolean visit(ReplicaClient<Entered> client, RandomGenerator random, boolean tidy) {
+    AtomicBoolean hasEvent = new AtomicBoolean();
+    Subscription events = client.subscribe(_ -> hasEvent.set(true));
+    try {
       for (int i = 0; i < COMMANDS_PER_VISIT; i++) {
         sent.increment();
         client.submit(new Enter(random.nextInt(PLACES)));
         acknowledged.increment();
       }
+      return hasEvent.get();
+    } finally {
       if (tidy) {
         events.close();
       }
@@ -69,7 +78,7 @@ public final class Visits {
   }
 
   /// Why the service's count cannot be right; empty if it can. Called after the last visit.
-  public Optional<String> mismatch() {
+  Optional<String> mismatch() {
     try (ReplicaClient<Entered> client = clients.connect()) {
       long total = client.query(new Total());
       return total >= acknowledged.sum() && total <= sent.sum()
