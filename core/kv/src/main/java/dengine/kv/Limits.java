@@ -82,8 +82,6 @@ public record Limits(
   /// The maximum total size of the keys and values in any response, in bytes.
   public static final int LARGEST_RESPONSE = 56 << 20;
 
-  // The names of these limits in a server's configuration: the user may want to raise them after a
-  // rejection.
   /// The field of a rejection for a revision that the store has not reached. Internal: public for
   /// the etcd module.
   ///
@@ -96,6 +94,8 @@ public record Limits(
   static final String EXPECTED_BYTES = "expected bytes";
   private static final String REQUEST_BYTES = "request bytes";
 
+  // The names of these limits in a server's configuration: the user may want to raise them after a
+  // rejection.
   private static final String KEY_SETTING = " (limits.max_key_size)";
   private static final String VALUE_SETTING = " (limits.max_value_size)";
   private static final String REQUEST_AND_VALUE_SETTINGS =

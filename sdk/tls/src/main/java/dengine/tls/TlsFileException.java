@@ -1,5 +1,6 @@
 package dengine.tls;
 
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 
 /// Thrown when a certificate or key file is unusable. The message names the file, the problem and
@@ -22,6 +23,10 @@ public final class TlsFileException extends IllegalArgumentException {
 
   /// Whether this is the unusable file.
   public boolean isAbout(String path) {
-    return file.equals(Path.of(path).toString());
+    try {
+      return file.equals(Path.of(path).toString());
+    } catch (InvalidPathException other) {
+      return false;
+    }
   }
 }

@@ -20,15 +20,18 @@ import org.jspecify.annotations.Nullable;
 
 /// Receives one snapshot at a time from a peer, chunk by chunk, and resumes interrupted transfers.
 /// Runs on the worker of [SnapshotTransfers].
-final class SnapshotReceiver {
+public final class SnapshotReceiver {
 
   private static final Logger LOG = System.getLogger(SnapshotReceiver.class.getName());
 
   /// How the reason begins with which a node rejects a snapshot that it cannot restore.
-  static final String OTHER_FORMAT = "unsupported format: ";
+  public static final String OTHER_FORMAT = "unsupported format: ";
 
   /// How the reason begins with which it rejects one that fails verification.
-  static final String CORRUPT = "corrupt: ";
+  public static final String CORRUPT = "corrupt: ";
+
+  /// How the reason begins with which it rejects one that does not fit on its disk.
+  public static final String NO_ROOM = "no room: ";
 
   /// Half of what a sender queues for one peer.
   private static final long MAX_WINDOW_BYTES = 16L << 20;
@@ -359,7 +362,7 @@ final class SnapshotReceiver {
 
   private static String reason(Throwable failure) {
     return switch (failure) {
-      case StorageException.DiskFull full -> "no room: " + full.getMessage();
+      case StorageException.DiskFull full -> NO_ROOM + full.getMessage();
       case StorageException.Corrupt corrupt -> CORRUPT + corrupt.file() + ": " + corrupt.what();
       default -> failure.toString();
     };

@@ -20,6 +20,17 @@ final class DataQuotaTest {
   private final DataQuota quota = new DataQuota(1, machine, voters::contains);
 
   @Test
+  void aRejectionNamesWhatAVoterThatIsBehindWillHaveToStore() {
+    machine.capacity = new Capacity(300, 1000);
+    quota.reported(2, new Capacity(80, 200));
+
+    assertThat(quota.rejectionOf(new byte[1]))
+        .isInstanceOfSatisfying(
+            NodeException.QuotaExceeded.class,
+            full -> assertThat(full.capacity()).isEqualTo(new Capacity(300, 200)));
+  }
+
+  @Test
   void onlyTheLimitOfAnAbsentPeerCounts() {
     Runnable disconnects = () -> quota.disconnected(2);
     Runnable fallsSilent =

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 /// another command, on the same thread.
 public final class EncodedCommand {
 
+  /// How the rejection of a command begins whose kind this release does not know.
+  public static final String UNKNOWN_KIND = "unknown kind of command ";
+
   public static final byte PUT = 1;
   public static final byte DELETE = 2;
   public static final byte SWAP_IF_ABSENT = 3;
@@ -121,7 +124,7 @@ public final class EncodedCommand {
     boolean hasTtl = (encoded[from + 1] & WITH_TTL) != 0;
     kind = (byte) (encoded[from + 1] & ~WITH_TTL);
     if (kind < PUT || kind > SWAP_IF_EQUAL || (hasTtl && kind == DELETE)) {
-      return "unknown kind of command " + (encoded[from + 1] & 0xff) + " at byte 1";
+      return UNKNOWN_KIND + (encoded[from + 1] & 0xff) + " at byte 1";
     }
     keyLength = (short) BigEndian.SHORT.get(encoded, from + 2) & 0xffff;
     keyAt = from + HEADER_BYTES;

@@ -1,5 +1,6 @@
 package dengine.testkit.simulation.machine;
 
+import dengine.engine.snapshot.SnapshotReceiver;
 import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.testkit.simulation.scenario.Coverage;
@@ -54,9 +55,11 @@ final class SnapshotTransferCoverage {
 
   /// A node ends a transfer.
   void ends(Message.Transfer.End end) {
-    coverage.hitIf(end.reason().startsWith("no room"), "snapshot rejected for lack of space");
-    coverage.hitIf(end.reason().startsWith("unsupported format"), "format of parts rejected");
-    coverage.hitIf(end.reason().startsWith("corrupt"), "corrupt snapshot rejected");
+    coverage.hitIf(
+        end.reason().startsWith(SnapshotReceiver.NO_ROOM), "snapshot rejected for lack of space");
+    coverage.hitIf(
+        end.reason().startsWith(SnapshotReceiver.OTHER_FORMAT), "format of parts rejected");
+    coverage.hitIf(end.reason().startsWith(SnapshotReceiver.CORRUPT), "corrupt snapshot rejected");
   }
 
   /// A node has a snapshot.

@@ -13,6 +13,7 @@ import dengine.kv.KvStore;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.command.Action;
 import dengine.kv.command.LogCommand;
+import dengine.kv.encoding.EncodedCommand;
 import dengine.raft.Entry;
 import dengine.testkit.simulation.scenario.Coverage;
 import java.util.List;
@@ -110,7 +111,7 @@ public final class CommandKinds {
         Entry entry = new Entry(store.revision() + 1, 1, 0, Entry.Kind.COMMAND, command);
         EntryBatch probe = new EntryBatch(List.of(entry));
         store.apply(probe);
-        if (!String.valueOf(probe.result(0)).contains("unknown kind of command " + kind)) {
+        if (!String.valueOf(probe.result(0)).contains(EncodedCommand.UNKNOWN_KIND + kind)) {
           return true;
         }
       }
