@@ -2,7 +2,7 @@ package dengine.etcd.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dengine.api.ClusterUnavailableException;
+import dengine.api.ClusterVersionException;
 import dengine.grpc.call.RequestMemory;
 import dengine.grpc.call.UnreadResponses;
 import io.grpc.Status;
@@ -18,8 +18,7 @@ final class EtcdErrorsTest {
   @Test
   void aCommandThatNeedsAHigherClusterVersionSaysSo() {
     Status status =
-        EtcdErrors.of(new ClusterUnavailableException("leases need cluster version 2.2"))
-            .getStatus();
+        EtcdErrors.of(new ClusterVersionException("leases need cluster version 2.2")).getStatus();
 
     assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(status.getDescription()).isEqualTo("etcdserver: leases need cluster version 2.2");
