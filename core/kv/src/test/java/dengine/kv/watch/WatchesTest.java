@@ -15,6 +15,8 @@ import dengine.kv.Command;
 import dengine.kv.KvStore;
 import dengine.kv.TestBatch;
 import dengine.kv.TransactionCommand;
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +25,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -392,6 +395,33 @@ final class WatchesTest {
     execution.settle();
 
     assertThat(one.next()).isSameAs(other.next());
+  }
+
+  @Test
+  void aClosedWatchLetsGoOfItsListener() {
+    open(WatchLimits.DEFAULT);
+    Watch watch = watch(WatchOptions.DEFAULT);
+    WeakReference<List<WatchEvent>> events = listenTo(watch);
+    put("x");
+    execution.pass(Duration.ofSeconds(1));
+
+    watch.close();
+    execution.pass(Duration.ofSeconds(1));
+
+    // A remote caller's listener refers to its whole connection.
+    Awaitility.await()
+        .until(
+            () -> {
+              System.gc();
+              return events.refersTo(null);
+            });
+    Reference.reachabilityFence(watch);
+  }
+
+  private static WeakReference<List<WatchEvent>> listenTo(Watch watch) {
+    List<WatchEvent> events = new ArrayList<>();
+    watch.listen(events::add);
+    return new WeakReference<>(events);
   }
 
   @Test

@@ -12,7 +12,6 @@ final class EventSubscription implements Flow.Subscription, Runnable {
 
   private static final System.Logger LOG = System.getLogger(EventSubscription.class.getName());
 
-  private final Flow.Subscriber<? super WatchEvent> subscriber;
   private final EventBuffer buffer;
   private final BufferedWatch watch;
   private final Executor carrier;
@@ -28,12 +27,15 @@ final class EventSubscription implements Flow.Subscription, Runnable {
   private boolean begun;
   private boolean finished;
 
+  /// Null once it has got its last signal, because the store may keep a closed watch for a while.
+  private Flow.@Nullable Subscriber<? super WatchEvent> receiver;
+
   EventSubscription(
       Flow.Subscriber<? super WatchEvent> subscriber,
       EventBuffer buffer,
       BufferedWatch watch,
       Executor carrier) {
-    this.subscriber = subscriber;
+    this.receiver = subscriber;
     this.buffer = buffer;
     this.watch = watch;
     this.carrier = carrier;
@@ -68,26 +70,29 @@ final class EventSubscription implements Flow.Subscription, Runnable {
     do {
       seen = wakeups.get();
       try {
-        deliverAll();
+        if (receiver != null) {
+          deliverAll(receiver);
+        }
       } catch (RuntimeException | Error thrown) {
         finished = true;
         LOG.log(System.Logger.Level.ERROR, "event=watch-listener-failed", thrown);
         watch.close();
       }
+      receiver = finished ? null : receiver;
     } while (!wakeups.compareAndSet(seen, 0));
   }
 
-  private void deliverAll() {
+  private void deliverAll(Flow.Subscriber<? super WatchEvent> subscriber) {
     if (!begun) {
       begun = true;
       subscriber.onSubscribe(this);
     }
-    while (!finished && deliverOne()) {
+    while (!finished && deliverOne(subscriber)) {
       // Until the buffer or the demand is empty.
     }
   }
 
-  private boolean deliverOne() {
+  private boolean deliverOne(Flow.Subscriber<? super WatchEvent> subscriber) {
     Throwable wrong = misuse;
     if (wrong != null) {
       finished = true;
@@ -96,7 +101,7 @@ final class EventSubscription implements Flow.Subscription, Runnable {
       return false;
     }
     if (demand.get() == 0) {
-      finishIf(buffer.isOver());
+      finishIf(buffer.isOver(), subscriber);
       return false;
     }
     EventBuffer.Taken taken = buffer.take();
@@ -106,11 +111,11 @@ final class EventSubscription implements Flow.Subscription, Runnable {
       subscriber.onNext(event);
     }
     watch.tookOut(taken);
-    finishIf(taken.over());
+    finishIf(taken.over(), subscriber);
     return event != null;
   }
 
-  private void finishIf(boolean over) {
+  private void finishIf(boolean over, Flow.Subscriber<? super WatchEvent> subscriber) {
     if (over) {
       finished = true;
       if (!cancelled) {

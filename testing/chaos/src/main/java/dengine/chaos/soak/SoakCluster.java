@@ -40,6 +40,8 @@ public final class SoakCluster implements AutoCloseable {
       max_log_entries_before_snapshot = 5000
       max_age = "20s"
       retained_log_entries = 100
+      [storage]
+      rocksdb_memory = "16MiB"
       [storage.history]
       max_versions = 2000
       [limits]
