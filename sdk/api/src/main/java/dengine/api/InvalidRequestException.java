@@ -9,6 +9,7 @@ public sealed class InvalidRequestException extends RejectedException
 
   private static final long serialVersionUID = 1L;
 
+  /// Null unless the exception is about one field.
   private final @Nullable String field;
 
   /// Creates the exception with a message.

@@ -9,6 +9,7 @@ public final class TlsFileException extends IllegalArgumentException {
 
   private static final long serialVersionUID = 1L;
 
+  /// The path of the unusable file.
   private final String file;
 
   TlsFileException(Path file, String why) {

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 public final class UnusableSettingException extends UncheckedIOException {
   private static final long serialVersionUID = 1L;
 
+  /// The key of the setting.
   private final String setting;
 
   /// Creates the exception.
