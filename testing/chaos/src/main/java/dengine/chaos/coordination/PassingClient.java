@@ -41,7 +41,8 @@ public final class PassingClient {
         client.commit(Transaction.of(Operation.put(key, "", TimeToLive.of(lease)))).revision();
     EventStream events = client.watch(KeyRange.prefix(key), revision);
     try {
-      boolean hasEvent = events.poll(TTL).isPresent();
+      // In etcd's protocol, the first response only confirms the watch.
+      boolean hasEvent = events.poll(TTL).or(() -> events.poll(TTL)).isPresent();
       var _ = client.renew(lease);
       Optional<Coordinator.Lock> lock =
           client.tryLock("passing-" + random.nextInt(LOCKS), TTL, Duration.ofMillis(500));
