@@ -409,13 +409,16 @@ final class WatchesTest {
     execution.pass(Duration.ofSeconds(1));
 
     // A remote caller's listener refers to its whole connection.
-    Awaitility.await()
-        .until(
-            () -> {
-              System.gc();
-              return events.refersTo(null);
-            });
-    Reference.reachabilityFence(watch);
+    try {
+      Awaitility.await()
+          .until(
+              () -> {
+                System.gc();
+                return events.refersTo(null);
+              });
+    } finally {
+      Reference.reachabilityFence(watch);
+    }
   }
 
   private static WeakReference<List<WatchEvent>> listenTo(Watch watch) {
