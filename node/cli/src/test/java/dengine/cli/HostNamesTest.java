@@ -130,8 +130,10 @@ final class HostNamesTest {
         status.awaitOutput();
 
         assertThat(status.awaitExit()).as("%s", status.seen()).isZero();
+        // A node that also responds at its listed address is shown under that one.
         assertThat(status.seen())
-            .anyMatch(row -> row.matches("1 +shop_store:.* leader .*"))
+            .noneMatch(row -> row.contains("unreachable"))
+            .anyMatch(row -> row.matches("1 +store.test:.* leader .*"))
             .anyMatch(row -> row.matches("2 .* learner .*"));
       }
     }
