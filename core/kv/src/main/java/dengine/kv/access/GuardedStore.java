@@ -282,12 +282,12 @@ public final class GuardedStore implements KeyValueStore {
     return inner.growth(LogCommand.parse(command).withoutCaller());
   }
 
-  /// Passes the command on with its caller, because removing that would copy every write.
   @Override
   public long changedKeys() {
     return inner.changedKeys();
   }
 
+  /// Passes the command on with its caller, because removing that would copy every write.
   @Override
   public long bytesWritten(byte[] command) {
     return inner.bytesWritten(command);

@@ -24,6 +24,10 @@ final class SendQueue {
   /// A packet takes no further message beyond this size, so that little waits outside this queue.
   private static final int PACKET_BYTES = 256 << 10;
 
+  /// The bytes between two requests for an echo. On a narrow link, the regular check waits behind
+  /// the data for longer than its timeout. These echoes show meanwhile that the peer is alive.
+  private static final int ECHO_BYTES = 128 << 10;
+
   private final Queue<Message> queue = new ConcurrentLinkedQueue<>();
   private final Queue<Message> chunks = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
@@ -38,6 +42,9 @@ final class SendQueue {
   /// Whether the last packet had no space for a waiting chunk: the next one begins with it. Owned
   /// by the event loop.
   private boolean chunkIsDue;
+
+  /// Owned by the event loop.
+  private long bytesSinceEcho;
 
   /// @param loop runs the two callbacks
   /// @param fetch takes the waiting messages
@@ -96,9 +103,12 @@ final class SendQueue {
       return null;
     }
     queuedBytes.addAndGet(-withChunk);
-    // On a narrow link, the regular check waits behind the data for longer than its timeout. These
-    // echoes show meanwhile that the connection is alive.
-    return PeerCodec.packet(messages, withChunk, withChunk >= PACKET_BYTES / 2);
+    bytesSinceEcho += withChunk;
+    boolean echo = bytesSinceEcho >= ECHO_BYTES;
+    if (echo) {
+      bytesSinceEcho = 0;
+    }
+    return PeerCodec.packet(messages, withChunk, echo);
   }
 
   /// Moves messages into a packet until it is full. A single message always fits.

@@ -6,10 +6,13 @@ import dengine.raft.Membership;
 import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class SendQueueTest {
 
@@ -87,6 +90,20 @@ final class SendQueueTest {
 
     assertThat(next()).containsExactly(HEARTBEAT);
     assertThat(queue.clear()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"256, 16", "100, 8", "64, 8", "16, 2", "1, 0"})
+  void echoesAreRequestedByTheBytesSentWhateverThePacketSize(int kib, int expected) {
+    int echoes = 0;
+    for (int i = 0; i < 16; i++) {
+      queue.add(chunk(i, kib << 10));
+      Packet packet = queue.nextPacket();
+      assertThat(packet).isNotNull();
+      echoes += PeerCodec.asksForEcho(ByteBuffer.wrap(packet.toArray())) ? 1 : 0;
+    }
+
+    assertThat(echoes).isEqualTo(expected);
   }
 
   private List<Message> next() throws MalformedPacketException {
