@@ -44,7 +44,7 @@ final class SoakCommand implements Callable<Integer> {
   /// Every kind of work must succeed in each of these parts of a run.
   private static final int PARTS = 8;
 
-  /// Each of the steady nodes must have logged these.
+  /// Each of the steady nodes must log these, at least once for every two leader changes.
   private static final List<String> REQUIRED_EVENTS =
       List.of("snapshot-taken", "certificates-renewed");
 
@@ -165,6 +165,11 @@ final class SoakCommand implements Callable<Integer> {
       for (int node : SoakCluster.STEADY) {
         judge(node);
       }
+      int transfers = cluster.events(SoakCluster.RESTARTED, "snapshot-fetched").size();
+      System.out.println("node=" + SoakCluster.RESTARTED + " snapshot-fetched=" + transfers);
+      if (transfers == 0) {
+        failures.add("the restarted node never needed a snapshot");
+      }
       return report();
     }
 
@@ -210,12 +215,12 @@ final class SoakCommand implements Callable<Integer> {
       for (String event : REQUIRED_EVENTS) {
         int count = cluster.events(node, event).size();
         summary.append(' ').append(event).append('=').append(count);
-        if (count == 0) {
-          failures.add("node " + node + " never logged " + event);
+        if (2L * count < changes) {
+          failures.add("node " + node + " logged " + event + " only " + count + " times");
         }
       }
       List<String> lines = cluster.events(node, SoakNode.FOOTPRINT);
-      if (lines.size() < FOOTPRINTS / 2) {
+      if (lines.size() < FOOTPRINTS * 9 / 10) {
         failures.add("node " + node + " reported only " + lines.size() + " footprints");
         return;
       }

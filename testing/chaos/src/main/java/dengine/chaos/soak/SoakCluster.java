@@ -30,7 +30,9 @@ public final class SoakCluster implements AutoCloseable {
   /// The longest wait for a leader or a node.
   public static final Duration PATIENCE = Duration.ofMinutes(3);
 
-  private static final int RESTARTED = 3;
+  /// The node that is killed or stopped, and then catches up.
+  public static final int RESTARTED = 3;
+
   private static final Duration DOWNTIME = Duration.ofSeconds(5);
 
   private static final String SETTINGS =
@@ -131,6 +133,9 @@ public final class SoakCluster implements AutoCloseable {
         var _ = processes.stop(next);
       }
       Thread.sleep(DOWNTIME);
+      Await.await("a snapshot", PATIENCE)
+          .ignoreExceptionsInstanceOf(DEngineException.class)
+          .until(admin::createSnapshot, Objects::nonNull);
       processes.start(next);
     }
     processes.awaitAllFollowing(PATIENCE);

@@ -47,8 +47,9 @@ public final class SoakNode {
   private static void report(EmbeddedEngine engine, Duration interval, List<Resource> leaks) {
     InjectedLeak leak = new InjectedLeak();
     try {
-      while (true) {
-        Thread.sleep(interval);
+      for (long due = System.nanoTime(); ; ) {
+        due += interval.toNanos();
+        Thread.sleep(Duration.ofNanos(due - System.nanoTime()));
         for (Resource resource : leaks) {
           leak.grow(resource, engine);
         }
