@@ -20,11 +20,9 @@ import dengine.tables.schema.Schema;
 import dengine.tables.schema.StateType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -77,13 +75,8 @@ public final class TableFormats {
         new Format('s', List.of(schema.encode()), TableFormats::compare)
             .declares(UncheckedIOException.class)
             .allocates(512 << 10, 500),
-        // The reader of keys declares no single error; these are the ones of its parts.
         new Format('k', List.of(keys.encode(new byte[0], key)), input -> key(keys, input))
-            .declares(
-                BufferUnderflowException.class,
-                ArithmeticException.class,
-                DateTimeException.class,
-                NullPointerException.class)
+            .declares(IllegalArgumentException.class)
             .allocates(64 << 10, 20),
         new Format(
                 'u',

@@ -8,8 +8,10 @@ import java.io.IOException;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Type;
 import java.math.BigInteger;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -145,8 +147,12 @@ public final class KeyFormat {
         (key, out) -> writeString(Objects.requireNonNull(stored.get(key)), out),
         in -> {
           String name = string(in);
-          return Objects.requireNonNull(
-              constants.get(name), () -> type.getSimpleName() + " has no constant " + name);
+          Object constant = constants.get(name);
+          if (constant == null) {
+            throw new IllegalArgumentException(
+                "invalid key: " + type.getSimpleName() + " has no constant " + name);
+          }
+          return constant;
         });
   }
 
@@ -230,8 +236,15 @@ public final class KeyFormat {
   }
 
   /// Decodes the key that fills an array from an offset on.
+  ///
+  /// @throws IllegalArgumentException if it is not a key of this type
   public Object decode(byte[] bytes, int from) {
-    return root.reader.apply(ByteBuffer.wrap(bytes).position(from));
+    try {
+      return root.reader.apply(ByteBuffer.wrap(bytes).position(from));
+    } catch (BufferUnderflowException | ArithmeticException | DateTimeException misfit) {
+      throw new IllegalArgumentException(
+          "invalid key: the stored key is too short or out of range for " + root.layout, misfit);
+    }
   }
 
   /// Encodes a string in UTF-8.
