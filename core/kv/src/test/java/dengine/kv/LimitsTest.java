@@ -29,6 +29,14 @@ class LimitsTest {
   }
 
   @Test
+  void aRejectionNamesItsField() {
+    assertThatThrownBy(() -> LIMITS.check(new Command.Put(KEY, bytes(101))))
+        .isInstanceOfSatisfying(
+            InvalidRequestException.class,
+            rejection -> assertThat(rejection.field()).hasValue("value bytes"));
+  }
+
+  @Test
   void aRequestBeyondALimitIsRejectedWithFieldSizeAndLimit() {
     assertRejected(
         () -> LIMITS.check(new Command.Put(Bytes.EMPTY, KEY)),

@@ -246,13 +246,17 @@ public final class Operations {
     ServiceGateway.serveTools(port, tools().orElse(null), users, running.node()::executeCallback);
     for (ReplicatedService service : running.services()) {
       ServiceInspector inspector = service.inspector();
-      port.addToStatus(
-          () ->
-              StatusResponse.newBuilder()
-                  .addAllServiceProblems(inspector.problems())
-                  .addAllCommands(settings.serviceTools() ? inspector.commandCounts() : List.of())
-                  .build());
+      port.addToStatus(() -> statusOf(service.name(), inspector));
     }
+  }
+
+  private StatusResponse statusOf(String service, ServiceInspector inspector) {
+    List<String> problems = inspector.problems();
+    return StatusResponse.newBuilder()
+        .addAllServiceProblems(problems)
+        .addAllUnhealthyServices(problems.isEmpty() ? List.of() : List.of(service))
+        .addAllCommands(settings.serviceTools() ? inspector.commandCounts() : List.of())
+        .build();
   }
 
   private Optional<ServiceGateway> tools() {

@@ -130,6 +130,7 @@ final class MemberTable {
     boolean old = report instanceof Responded(var unused, var status) && !status.hasReplicas();
     json.addProperty("release", old ? "0.2.0 or earlier" : replica.release());
     json.addProperty("state", replicas.state(replica.id()));
+    json.addProperty("agrees", replica.state() == ReplicaStatus.State.AGREES);
     json.addProperty("alarming", replica.state().isAlarming());
     replicas
         .placement(replica.id())
@@ -173,6 +174,7 @@ final class MemberTable {
         Wire.strings(
             Stream.concat(
                 status.getWarningsList().stream(), status.getConfigWarningsList().stream())));
+    json.add("unhealthyServices", Wire.strings(status.getUnhealthyServicesList().stream()));
     json.add("serviceProblems", Wire.strings(status.getServiceProblemsList().stream()));
     JsonArray commands = new JsonArray();
     status.getCommandsList().forEach(count -> commands.add(Wire.message(count)));

@@ -51,8 +51,8 @@ record ServicePages(ServiceGateway gateway) {
 
   /// The newest events, from the parameter `first` to `last` at most.
   JsonObject events(Visitor visitor, HttpQuery query) {
-    long last = Long.parseLong(query.parameter("last"));
-    long position = Math.max(Long.parseLong(query.parameter("first")) - 1, last - RECENT_EVENTS);
+    long last = Wire.number(query, "last", 10);
+    long position = Math.max(Wire.number(query, "first", 10) - 1, last - RECENT_EVENTS);
     FetchEvents.Builder request =
         FetchEvents.newBuilder().setService(query.parameter("service")).setWaitMs(1000);
     EventPage.Builder recent = EventPage.newBuilder();

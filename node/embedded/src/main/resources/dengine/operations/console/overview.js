@@ -18,7 +18,7 @@ const data = ({dataBytes: value, dataLimitBytes: max}) => max > 0
   : size(value);
 
 const state = member => badge(member.state,
-  member.alarming ? 'bad' : member.state.startsWith('agrees') ? 'good' : 'quiet');
+  member.alarming ? 'bad' : member.agrees ? 'good' : 'quiet');
 
 const contact = ({heardMillis: millis}) =>
   millis !== undefined && (millis < 1000 ? 'now' : `${duration(millis)} ago`);

@@ -29,7 +29,7 @@ async function find(name) {
 
 /** The banner says what the trouble is. */
 const inTrouble = ({name}) => (samples.at(-1)?.members ?? []).some(member =>
-  (member.serviceProblems ?? []).some(problem => problem.startsWith(`service ${name}: `)));
+  member.unhealthyServices?.includes(name));
 
 const state = service =>
   inTrouble(service) ? badge('needs attention', 'bad') : badge('healthy', 'good');

@@ -95,6 +95,8 @@ final class ClusterPageTest {
         .isNotEmpty()
         .isEqualTo(replicas.members().getFirst().release());
     assertThat(member.get("state").getAsString()).isIn("agrees", "not compared");
+    assertThat(member.get("agrees").getAsBoolean())
+        .isEqualTo(member.get("state").getAsString().equals("agrees"));
     assertThat(cluster.getAsJsonArray("versionLines").get(0).getAsString())
         .startsWith("Cluster version " + replicas.version());
     assertThat(cluster.getAsJsonArray("alarms")).isEmpty();
