@@ -112,7 +112,8 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
             ProcessHandle.current().pid(),
             members.stream().map(DevNode::address).toList(),
             home.path());
-    DevCluster cluster = DevCluster.start(members, nodeCommand(), this::reportDeath);
+    DevCluster cluster = DevCluster.start(members, nodeCommand());
+    cluster.onExit((node, exitCode) -> nodeExited(cluster, node, exitCode));
     SignalHandling ended = SignalHandling.onSignal(() -> stop(cluster, endpoints, home));
     try {
       String serving = awaitLeader(cluster, endpoints, members);
@@ -280,8 +281,16 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     out.flush();
   }
 
-  private void reportDeath(DevNode node, int exitCode) {
+  private void nodeExited(DevCluster cluster, DevNode node, int exitCode) {
     if (ending) {
+      return;
+    }
+    if (exitCode == ExitCode.ADDRESS_TAKEN) {
+      // Two clusters that start at the same moment choose the same ports, and would merge.
+      context.report(
+          "another process has taken a port of node %d, so all nodes stop; run the command again"
+              .formatted(node.id()));
+      cluster.close();
       return;
     }
     context.report(

@@ -51,7 +51,7 @@ final class TrainCommand extends CliCommand implements Callable<Integer> {
   public Integer call() {
     Logging.level("INFO");
     try {
-      DevFolder home = new DevFolder(Files.createTempDirectory("dengine-train-"));
+      DevFolder home = DevFolder.withoutDefaultPorts(Files.createTempDirectory("dengine-train-"));
       try {
         train(home);
       } finally {

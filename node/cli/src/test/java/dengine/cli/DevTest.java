@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.GrpcConnector;
+import dengine.cli.dev.DevFolder;
+import dengine.cli.dev.DevNode;
 import dengine.fixtures.TestPorts;
 import dengine.fixtures.process.ChildProcess;
 import java.io.ByteArrayOutputStream;
@@ -115,6 +117,38 @@ final class DevTest {
         CommandProcess.start(scratch, "dev", "-d", kept.toString(), "-n", "3")) {
       assertThat(dev.awaitLine("holds a cluster of 1 nodes")).contains("omit --nodes");
       assertThat(dev.awaitExit()).isEqualTo(ExitCode.USAGE);
+    }
+  }
+
+  @Test
+  void aKeptClusterDoesNotStartWhileOneOfItsPortsIsInUse() throws Exception {
+    Path kept = scratch.resolve("kept");
+    DevNode first = DevFolder.withoutDefaultPorts(kept).prepare(3).getFirst();
+
+    try (var _ = new ServerSocket(first.port(), 1, InetAddress.getLoopbackAddress());
+        ChildProcess dev = CommandProcess.start(scratch, "dev", "-d", kept.toString())) {
+      assertThat(dev.awaitLine("node 1")).contains(first.address(), "no node was started");
+      assertThat(dev.awaitExit()).isEqualTo(ExitCode.NODE_STOPPED);
+    }
+    assertThat(first.logFile()).doesNotExist();
+  }
+
+  @Test
+  @Tag("slow")
+  void allNodesStopIfOneLosesItsPortWhileItStarts() throws Exception {
+    Path kept = scratch.resolve("kept");
+    DevNode last = DevFolder.withoutDefaultPorts(kept).prepare(3).getLast();
+
+    try (ChildProcess dev = CommandProcess.start(scratch, "dev", "-d", kept.toString())) {
+      // The log is created before the node's JVM starts.
+      await()
+          .atMost(2, TimeUnit.MINUTES)
+          .pollInterval(5, TimeUnit.MILLISECONDS)
+          .until(() -> Files.exists(last.logFile()));
+      try (var _ = new ServerSocket(last.port(), 1, InetAddress.getLoopbackAddress())) {
+        assertThat(dev.awaitLine("node 3")).contains("all nodes stop");
+        assertThat(dev.awaitExit()).isEqualTo(ExitCode.NODE_STOPPED);
+      }
     }
   }
 

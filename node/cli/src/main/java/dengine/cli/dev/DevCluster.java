@@ -28,10 +28,9 @@ public final class DevCluster implements AutoCloseable {
   /// Starts the nodes.
   ///
   /// @param command starts the process of a node
-  /// @param died called for each node that ended, with its exit code, on a thread of its own
-  public static DevCluster start(
-      List<DevNode> nodes, NodeCommand command, BiConsumer<DevNode, Integer> died)
-      throws IOException {
+  /// @throws IOException also if the address of a node is in use
+  public static DevCluster start(List<DevNode> nodes, NodeCommand command) throws IOException {
+    requireFreePorts(nodes);
     DevCluster cluster = new DevCluster();
     try {
       for (DevNode node : nodes) {
@@ -42,10 +41,28 @@ public final class DevCluster implements AutoCloseable {
       cluster.close();
       throw e;
     }
-    cluster.processes.forEach(
+    return cluster;
+  }
+
+  /// A node of another cluster at one of these addresses would receive writes meant for this one.
+  private static void requireFreePorts(List<DevNode> nodes) throws IOException {
+    try (FreePorts free = new FreePorts()) {
+      for (DevNode node : nodes) {
+        if (free.take(node.port()) != node.port()) {
+          throw new IOException(
+              ("node %d needs %s, which is in use; no node was started. Stop the process that"
+                      + " listens there, which may be another 'dengine dev'")
+                  .formatted(node.id(), node.address()));
+        }
+      }
+    }
+  }
+
+  /// Reports each node that ends or has ended, with its exit code, on a thread of its own.
+  public void onExit(BiConsumer<DevNode, Integer> died) {
+    processes.forEach(
         (node, process) ->
             Thread.ofVirtual().start(() -> died.accept(node, process.onExit().join().exitValue())));
-    return cluster;
   }
 
   /// The process id of each node.

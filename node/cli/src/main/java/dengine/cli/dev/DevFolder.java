@@ -35,10 +35,21 @@ public final class DevFolder {
   private static final String AS_BEFORE = " start the node with its original command";
 
   private final Path path;
+  private final boolean usesDefaultPorts;
 
   /// @param path the directory; need not exist
   public DevFolder(Path path) {
+    this(path, true);
+  }
+
+  private DevFolder(Path path, boolean usesDefaultPorts) {
     this.path = path.toAbsolutePath().normalize();
+    this.usesDefaultPorts = usesDefaultPorts;
+  }
+
+  /// The directory of a cluster that a user's commands and nodes must not reach by accident.
+  public static DevFolder withoutDefaultPorts(Path path) {
+    return new DevFolder(path, false);
   }
 
   public Path path() {
@@ -179,7 +190,7 @@ public final class DevFolder {
     try (FreePorts free = new FreePorts()) {
       List<Integer> ports = new ArrayList<>();
       for (int id = 1; id <= count; id++) {
-        ports.add(free.take(FIRST_PORT + id - 1));
+        ports.add(free.take(usesDefaultPorts ? FIRST_PORT + id - 1 : 0));
       }
       List<DevNode> nodes = new ArrayList<>();
       for (int id = 1; id <= count; id++) {
