@@ -98,6 +98,9 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
 
   private volatile boolean ending;
 
+  /// A node whose port another process took after it had been chosen.
+  private volatile @Nullable DevNode displaced;
+
   @Override
   public Integer call() throws IOException {
     if (nodes != null && (nodes < 1 || nodes > MAX_NODES)) {
@@ -123,6 +126,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
       if (ending) {
         return ExitCode.OK; // after a signal; SignalHandling sets the exit code
       }
+      requireOwnPorts();
       throw new CommandException(
           ExitCode.NODE_STOPPED, "all nodes have exited; their logs are in " + home.path());
     } finally {
@@ -179,6 +183,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     try (Client client = connector.connect(endpoints.endpoints(), ATTEMPT)) {
       while (System.nanoTime() < deadline && cluster.isAlive()) {
         Optional<String> serving = serving(client);
+        requireOwnPorts();
         if (serving.isPresent()) {
           return serving.get();
         }
@@ -187,6 +192,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    requireOwnPorts();
     throw new CommandException(
         ExitCode.NODE_STOPPED,
         "no leader; the nodes' logs end with:\n"
@@ -282,14 +288,12 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
   }
 
   private void nodeExited(DevCluster cluster, DevNode node, int exitCode) {
-    if (ending) {
+    if (ending || displaced != null) {
       return;
     }
     if (exitCode == ExitCode.ADDRESS_TAKEN) {
       // Two clusters that start at the same moment choose the same ports, and would merge.
-      context.report(
-          "another process has taken a port of node %d, so all nodes stop; run the command again"
-              .formatted(node.id()));
+      displaced = node;
       cluster.close();
       return;
     }
@@ -303,6 +307,16 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
             + "; start it again with: "
             + restartCommand(node));
     context.err().flush();
+  }
+
+  private void requireOwnPorts() {
+    DevNode node = displaced;
+    if (node != null) {
+      throw new CommandException(
+          ExitCode.NODE_STOPPED,
+          "another process has taken a port of node %d, so all nodes stop; run the command again"
+              .formatted(node.id()));
+    }
   }
 
   /// The command line that restarts a node. It repeats `--set`, because the node's configuration

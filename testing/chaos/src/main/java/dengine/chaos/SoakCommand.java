@@ -96,9 +96,9 @@ final class SoakCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    if (seconds < 3 * changeEvery || changeEvery < 1 || load < 1 || load > 100) {
+    if (seconds < 5 * changeEvery || changeEvery < 1 || load < 1 || load > 100) {
       System.err.println(
-          "soak: --load must be 1 to 100, and --seconds at least three times --change-every");
+          "soak: --load must be 1 to 100, and --seconds at least five times --change-every");
       return CommandLine.ExitCode.USAGE;
     }
     try (var cluster =
