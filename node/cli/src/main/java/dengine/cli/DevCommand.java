@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -99,7 +100,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
   private volatile boolean ending;
 
   /// A node whose port another process took after it had been chosen.
-  private volatile @Nullable DevNode displaced;
+  private final CompletableFuture<DevNode> displaced = new CompletableFuture<>();
 
   @Override
   public Integer call() throws IOException {
@@ -115,8 +116,8 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
             ProcessHandle.current().pid(),
             members.stream().map(DevNode::address).toList(),
             home.path());
-    DevCluster cluster = DevCluster.start(members, nodeCommand());
-    cluster.onExit((node, exitCode) -> nodeExited(cluster, node, exitCode));
+    DevCluster cluster = DevCluster.start(members, nodeCommand(), this::nodeExited);
+    var _ = displaced.thenRun(cluster::close);
     SignalHandling ended = SignalHandling.onSignal(() -> stop(cluster, endpoints, home));
     try {
       String serving = awaitLeader(cluster, endpoints, members);
@@ -287,14 +288,13 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     out.flush();
   }
 
-  private void nodeExited(DevCluster cluster, DevNode node, int exitCode) {
-    if (ending || displaced != null) {
+  private void nodeExited(DevNode node, int exitCode) {
+    if (ending || displaced.isDone()) {
       return;
     }
     if (exitCode == ExitCode.ADDRESS_TAKEN) {
       // Two clusters that start at the same moment choose the same ports, and would merge.
-      displaced = node;
-      cluster.close();
+      displaced.complete(node);
       return;
     }
     context.report(
@@ -310,12 +310,11 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
   }
 
   private void requireOwnPorts() {
-    DevNode node = displaced;
-    if (node != null) {
+    if (displaced.isDone()) {
       throw new CommandException(
           ExitCode.NODE_STOPPED,
           "another process has taken a port of node %d, so all nodes stop; run the command again"
-              .formatted(node.id()));
+              .formatted(displaced.join().id()));
     }
   }
 

@@ -28,8 +28,11 @@ public final class DevCluster implements AutoCloseable {
   /// Starts the nodes.
   ///
   /// @param command starts the process of a node
+  /// @param died called for each node that ended, with its exit code, on a thread of its own
   /// @throws IOException also if the address of a node is in use
-  public static DevCluster start(List<DevNode> nodes, NodeCommand command) throws IOException {
+  public static DevCluster start(
+      List<DevNode> nodes, NodeCommand command, BiConsumer<DevNode, Integer> died)
+      throws IOException {
     requireFreePorts(nodes);
     DevCluster cluster = new DevCluster();
     try {
@@ -41,6 +44,9 @@ public final class DevCluster implements AutoCloseable {
       cluster.close();
       throw e;
     }
+    cluster.processes.forEach(
+        (node, process) ->
+            Thread.ofVirtual().start(() -> died.accept(node, process.onExit().join().exitValue())));
     return cluster;
   }
 
@@ -56,13 +62,6 @@ public final class DevCluster implements AutoCloseable {
         }
       }
     }
-  }
-
-  /// Reports each node that ends or has ended, with its exit code, on a thread of its own.
-  public void onExit(BiConsumer<DevNode, Integer> died) {
-    processes.forEach(
-        (node, process) ->
-            Thread.ofVirtual().start(() -> died.accept(node, process.onExit().join().exitValue())));
   }
 
   /// The process id of each node.
