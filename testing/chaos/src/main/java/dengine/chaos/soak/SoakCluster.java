@@ -61,9 +61,11 @@ public final class SoakCluster implements AutoCloseable {
   ///
   /// @param interval the time between two footprints
   public SoakCluster(int heapMib, Duration interval, List<Resource> leaks) throws IOException {
-    // Without the optimizing compiler, whose memory would keep growing for a long time.
+    // Without the optimizing compiler, whose memory would keep growing for a long time. By default,
+    // three of four full collections leave megabytes of dead objects, which would count as live.
     String options =
         ("-ea -Xms%1$dm -Xmx%1$dm -XX:+AlwaysPreTouch -XX:+UseSerialGC -XX:TieredStopAtLevel=1"
+                + " -XX:MarkSweepAlwaysCompactCount=1"
                 + " -XX:+ExitOnOutOfMemoryError -XX:TrimNativeHeapInterval=5000")
             .formatted(heapMib);
     var setup = ProcessCluster.Setup.fromProperties().withoutProxies().withJvmOptions(options);
