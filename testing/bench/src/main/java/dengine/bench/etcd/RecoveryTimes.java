@@ -28,36 +28,41 @@ final class RecoveryTimes {
   ///
   /// @param nativeClient whether d-engine gets its write from a `GrpcClient`
   static void failover(ClusterPair clusters, int kills, boolean nativeClient) throws Exception {
-    clusters.inTurns(
-        cluster -> {
-          double[] gaps = new double[kills];
-          double[] starts = new double[kills];
-          for (int i = 0; i < kills; i++) {
-            int leader = cluster.leader();
-            Runnable write =
-                nativeClient && cluster.isDengine()
-                    ? () -> cluster.client().put("failover", "")
-                    : () ->
-                        await(
-                            cluster,
-                            (leader + 1) % cluster.size(),
-                            ServerCluster.PATIENCE,
-                            at -> at.put(0));
-            write.run(); // connects
-            long killed = System.nanoTime();
-            cluster.kill(leader);
-            write.run();
-            gaps[i] = secondsSince(killed);
-            starts[i] = secondsToRestart(cluster, leader, ServerCluster.PATIENCE);
-          }
-          System.out.printf(
-              Locale.ROOT,
-              "    %s: writes %.2f s after its leader is killed, which reads %.2f s after its"
-                  + " start%n",
-              cluster.name(),
-              Comparison.median(gaps),
-              Comparison.median(starts));
-        });
+    Map<String, List<Failover>> results = new LinkedHashMap<>();
+    // One kill per turn, because this process compiles its own code during the first ones.
+    for (int i = 0; i < kills; i++) {
+      clusters.inTurns(
+          cluster ->
+              results
+                  .computeIfAbsent(cluster.name(), _ -> new ArrayList<>())
+                  .add(killLeader(cluster, nativeClient)));
+    }
+    results.forEach(
+        (name, all) ->
+            System.out.printf(
+                Locale.ROOT,
+                "    %s: writes %.2f s after its leader is killed, which reads %.2f s after its"
+                    + " start%n",
+                name,
+                Comparison.median(all.stream().mapToDouble(Failover::pause).toArray()),
+                Comparison.median(all.stream().mapToDouble(Failover::restart).toArray())));
+  }
+
+  private record Failover(double pause, double restart) {}
+
+  private static Failover killLeader(ServerCluster cluster, boolean nativeClient) {
+    int leader = cluster.leader();
+    int other = (leader + 1) % cluster.size();
+    Runnable write =
+        nativeClient && cluster.isDengine()
+            ? () -> cluster.client().put("failover", "")
+            : () -> await(cluster, other, ServerCluster.PATIENCE, at -> at.put(0));
+    write.run(); // connects
+    long killed = System.nanoTime();
+    cluster.kill(leader);
+    write.run();
+    double pause = secondsSince(killed);
+    return new Failover(pause, secondsToRestart(cluster, leader, ServerCluster.PATIENCE));
   }
 
   /// A follower misses the load of all keys and catches up. Then it is killed, and shut down.
