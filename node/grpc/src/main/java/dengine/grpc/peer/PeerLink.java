@@ -290,7 +290,8 @@ final class PeerLink implements Connection.Owner {
     }
   }
 
-  /// A gRPC status as text for the log.
+  /// A gRPC status as text, for the log and for the last frame of a call. The peer protocol
+  /// requires that it begins with the code, a space and the description.
   static String reason(Status status) {
     String description = status.getDescription();
     Throwable cause = status.getCause();
