@@ -1,6 +1,7 @@
 package dengine.embedded;
 
 import dengine.server.config.ConfigException;
+import dengine.server.config.ConfigProblem;
 import dengine.server.config.EffectiveSetting;
 import dengine.server.config.ServerConfig;
 import java.util.ArrayList;
@@ -50,7 +51,7 @@ final class UnsupportedSettings {
       boolean runsService,
       boolean opensPort,
       boolean servesClients) {
-    List<String> problems = new ArrayList<>();
+    List<ConfigProblem> problems = new ArrayList<>();
     List<String> warnings = new ArrayList<>(config.warnings());
     for (EffectiveSetting setting : changed(config)) {
       String key = setting.key();
@@ -58,20 +59,22 @@ final class UnsupportedSettings {
           key.equals("security.audit_file") || (key.equals(SERVE_CLIENTS) && servesClients);
       if (key.equals(SERVE_CLIENTS) && servesClients && !storesKeys && !runsService) {
         problems.add(
-            describe(setting)
-                + ": a Replica serves no remote callers; remove it, or define the state machine as"
-                + " a Service and run it with a ServiceReplica");
+            problem(
+                setting,
+                "a Replica serves no remote callers; remove it, or define the state machine as"
+                    + " a Service and run it with a ServiceReplica"));
       } else if (!storesKeys && appliesOnlyToKeys(key)) {
         problems.add(
-            describe(setting) + ": applies only to the key-value store; remove it for a Replica");
+            problem(setting, "applies only to the key-value store; remove it for a Replica"));
       } else if (key.startsWith("monitoring.service_") && !runsService) {
         warnings.add(describe(setting) + " has no effect: this node runs no service");
       } else if (key.equals("monitoring.service_api") && config.httpAddress().isEmpty()) {
-        problems.add(describe(setting) + ": needs monitoring.http_address");
+        problems.add(problem(setting, "needs monitoring.http_address"));
       } else if (needsPort && !opensPort) {
         problems.add(
-            describe(setting)
-                + ": needs the node's own port; give the node an address, and no custom transport");
+            problem(
+                setting,
+                "needs the node's own port; give the node an address, and no custom transport"));
       } else if (key.equals(LISTEN_ADDRESS) && !opensPort && !isOwnAddress(config)) {
         warnings.add(describe(setting) + " has no effect: this node opens no port of its own");
       } else if (FOR_REMOTE_CLIENTS.contains(key)
@@ -84,7 +87,7 @@ final class UnsupportedSettings {
       }
     }
     if (!problems.isEmpty()) {
-      throw new ConfigException(problems);
+      throw ConfigException.of(problems);
     }
     return warnings;
   }
@@ -112,14 +115,16 @@ final class UnsupportedSettings {
 
   static ConfigException missingRocksDb(ServerConfig config) {
     String key = "storage.state_machine";
-    String setting =
-        config.effective().stream()
-            .filter(one -> one.key().equals(key))
-            .map(UnsupportedSettings::describe)
-            .findFirst()
-            .orElse(key);
-    return new ConfigException(
-        List.of(setting + ": add the dependency io.dengine:dengine-rocksdb"));
+    String remedy = "add the dependency io.dengine:dengine-rocksdb";
+    return config.effective().stream()
+        .filter(setting -> setting.key().equals(key))
+        .findFirst()
+        .map(setting -> ConfigException.of(List.of(problem(setting, remedy))))
+        .orElseGet(() -> new ConfigException(List.of(key + ": " + remedy)));
+  }
+
+  private static ConfigProblem problem(EffectiveSetting setting, String reason) {
+    return ConfigProblem.of(setting.origin(), setting.key(), describe(setting) + ": " + reason);
   }
 
   private static String describe(EffectiveSetting setting) {

@@ -7,6 +7,7 @@ import static dengine.spring.SettingProperties.property;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.server.config.ConfigException;
+import dengine.server.config.ConfigProblem;
 import dengine.server.config.Origin;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
@@ -168,21 +169,21 @@ final class NodeSettings {
 
   /// The error that names the property of the first problem, and lists all problems.
   RuntimeException explain(ConfigException failure) {
-    String problem = failure.problems().get(0);
-    for (Given source : given.values()) {
-      if (problem.startsWith(source.property() + ": ")) {
-        return invalid(source.property(), source.written(), failure);
+    ConfigProblem.Source source = failure.details().get(0).source().orElse(null);
+    if (source == null || source.origin() instanceof Origin.InFile) {
+      String named = embedded.configFile();
+      return named == null ? failure : invalid(CONFIG_FILE, named, failure);
+    }
+    if (source.origin() instanceof Origin.BuiltIn) {
+      return invalid(property(source.key()), "", failure);
+    }
+    for (Given one : given.values()) {
+      if (source.origin().equals(new Origin.InProgram(one.property()))) {
+        return invalid(one.property(), one.written(), failure);
       }
     }
-    String unset = new Origin.BuiltIn() + ": ";
-    if (problem.startsWith(unset)) {
-      return invalid(property(problem.substring(unset.length()).split(" ", 2)[0]), "", failure);
-    }
-    // The message names the variable, or the file and its line.
-    String named = embedded.configFile();
-    return named == null || problem.startsWith(new Origin.InEnvironment("").toString())
-        ? failure
-        : invalid(CONFIG_FILE, named, failure);
+    // The message names the environment variable.
+    return failure;
   }
 
   private void addDirectory(@Nullable Path directory, NodeVariables outside) {

@@ -17,7 +17,7 @@ final class Environment {
 
   private Environment() {}
 
-  static Map<String, RawValue> read(Map<String, String> variables, List<String> problems) {
+  static Map<String, RawValue> read(Map<String, String> variables, List<ConfigProblem> problems) {
     Map<String, RawValue> values = new HashMap<>();
     new TreeMap<>(variables)
         .forEach(
@@ -30,39 +30,43 @@ final class Environment {
   }
 
   private static void read(
-      String name, String value, Map<String, RawValue> values, List<String> problems) {
+      String name, String value, Map<String, RawValue> values, List<ConfigProblem> problems) {
     String prefix =
         name.startsWith(PREFIX) ? PREFIX : name.startsWith(ORIGINAL_PREFIX) ? ORIGINAL_PREFIX : "";
     if (prefix.isEmpty()) {
-      similarVariable(name).ifPresent(variable -> problems.add(ignored(name, variable)));
+      similarKey(name).ifPresent(key -> problems.add(ignored(name, key)));
       return;
     }
     String key = name.substring(prefix.length()).replace("__", ".").toLowerCase(Locale.ROOT);
     Origin origin = new Origin.InEnvironment(name);
     RawValue before = values.get(key);
     if (Settings.named(key).isEmpty()) {
-      problems.add(UnknownKeys.message(origin, key));
+      problems.add(ConfigProblem.of(origin, key, UnknownKeys.message(origin, key)));
     } else if (before != null) {
-      problems.add(
-          origin + ": " + key + ": set by " + before.origin() + " too; remove one of them");
+      String message =
+          origin + ": " + key + ": set by " + before.origin() + " too; remove one of them";
+      problems.add(ConfigProblem.of(origin, key, message));
     } else {
       values.put(key, new RawValue(value, origin));
     }
   }
 
-  /// The variable of a setting that differs from this one in its underscores only.
-  private static Optional<String> similarVariable(String name) {
+  /// The key of a setting whose variable differs from this one in its underscores only.
+  private static Optional<String> similarKey(String name) {
     return Settings.ALL.stream()
-        .map(setting -> variable(setting.key()))
-        .filter(variable -> variable.replace("_", "").equals(name.replace("_", "")))
+        .map(Setting::key)
+        .filter(key -> variable(key).replace("_", "").equals(name.replace("_", "")))
         .findFirst();
   }
 
-  private static String ignored(String name, String variable) {
-    return new Origin.InEnvironment(name)
-        + ": is ignored, because sections are separated by two underscores: did you mean "
-        + variable
-        + "?";
+  private static ConfigProblem ignored(String name, String key) {
+    Origin origin = new Origin.InEnvironment(name);
+    String message =
+        origin
+            + ": is ignored, because sections are separated by two underscores: did you mean "
+            + variable(key)
+            + "?";
+    return ConfigProblem.of(origin, key, message);
   }
 
   /// The name of the variable that sets a key.

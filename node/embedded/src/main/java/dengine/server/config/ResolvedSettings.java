@@ -13,11 +13,11 @@ final class ResolvedSettings {
 
   private final Map<String, Value<?>> values = new HashMap<>();
   private final Map<String, Object> derived = new HashMap<>();
-  private final List<String> problems;
+  private final List<ConfigProblem> problems;
 
   /// @param given the strongest value of each key
-  /// @param problems receives one line for each invalid value
-  ResolvedSettings(Map<String, RawValue> given, List<String> problems) {
+  /// @param problems receives one problem for each invalid value
+  ResolvedSettings(Map<String, RawValue> given, List<ConfigProblem> problems) {
     this.problems = problems;
     for (Setting<?> setting : Settings.ALL) {
       RawValue raw = given.get(setting.key());
@@ -72,7 +72,8 @@ final class ResolvedSettings {
   /// Reports a value that contradicts another setting, where the list of permitted values would not
   /// help. The reason says what to change.
   void rejectCombination(Setting<?> setting, String reason) {
-    problems.add(describe(setting) + ": " + reason);
+    problems.add(
+        ConfigProblem.of(origin(setting), setting.key(), describe(setting) + ": " + reason));
   }
 
   /// The origin, key and value of a setting, to begin a message with.
@@ -115,15 +116,18 @@ final class ResolvedSettings {
     return found == null ? new Origin.BuiltIn() : found.given().origin();
   }
 
-  private static String problem(Setting<?> setting, Origin origin, String shown, String reason) {
-    return origin
-        + ": "
-        + setting.key()
-        + " = "
-        + shown
-        + (reason.isEmpty() ? "" : ": " + reason)
-        + "; permitted: "
-        + setting.type().permitted();
+  private static ConfigProblem problem(
+      Setting<?> setting, Origin origin, String shown, String reason) {
+    String message =
+        origin
+            + ": "
+            + setting.key()
+            + " = "
+            + shown
+            + (reason.isEmpty() ? "" : ": " + reason)
+            + "; permitted: "
+            + setting.type().permitted();
+    return ConfigProblem.of(origin, setting.key(), message);
   }
 
   private static String shown(Object raw) {

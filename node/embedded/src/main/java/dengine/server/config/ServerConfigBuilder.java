@@ -29,7 +29,7 @@ public final class ServerConfigBuilder {
   private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::");
   private static final long BYTES_PER_MEGABIT = 125_000;
 
-  private final List<String> problems = new ArrayList<>();
+  private final List<ConfigProblem> problems = new ArrayList<>();
   private Map<String, RawValue> file = new HashMap<>();
   private Map<String, RawValue> environment = new HashMap<>();
   private final Map<String, RawValue> program = new HashMap<>();
@@ -41,9 +41,10 @@ public final class ServerConfigBuilder {
 
   /// Reads settings from a TOML file.
   public ServerConfigBuilder file(Path path) {
-    int known = problems.size();
-    file = ConfigFile.read(path, problems);
-    boolean empty = file.isEmpty() && problems.size() == known;
+    List<String> inFile = new ArrayList<>();
+    file = ConfigFile.read(path, inFile);
+    inFile.forEach(message -> problems.add(ConfigProblem.withoutSource(message)));
+    boolean empty = file.isEmpty() && inFile.isEmpty();
     fileWarnings = empty ? List.of(path + ": the configuration file is empty") : List.of();
     return this;
   }
@@ -82,7 +83,7 @@ public final class ServerConfigBuilder {
     Origin origin = new Origin.InProgram(by);
     String name = key.strip(); // people write --set "key = value"
     if (Settings.named(name).isEmpty()) {
-      problems.add(UnknownKeys.message(origin, name));
+      problems.add(ConfigProblem.of(origin, name, UnknownKeys.message(origin, name)));
     } else {
       program.put(name, new RawValue(value.strip(), origin));
     }
@@ -115,7 +116,8 @@ public final class ServerConfigBuilder {
     List<ClusterMember> members = members(values);
     checkCombinations(values, members);
     if (!problems.isEmpty()) {
-      throw new ConfigException(Stream.concat(fileWarnings.stream(), problems.stream()).toList());
+      Stream<ConfigProblem> ofFile = fileWarnings.stream().map(ConfigProblem::withoutSource);
+      throw ConfigException.of(Stream.concat(ofFile, problems.stream()).toList());
     }
     return new ServerConfig(
         values.get(Settings.NODE_ID),

@@ -3,6 +3,7 @@ package dengine.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dengine.server.config.ConfigProblem.Source;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -18,6 +19,27 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ConfigProblemsTest {
 
   @TempDir Path directory;
+
+  @Test
+  void theDetailsNameTheSettingAndItsOrigin() throws IOException {
+    Path file = Files.writeString(directory.resolve("a.toml"), "nothing = 1\ncluster.node_id = 0");
+    ServerConfigBuilder builder =
+        ServerConfig.builder()
+            .file(file)
+            .environment(Map.of("DENGINE_CLUSTER_ZONE", "a"))
+            .set("cluster.zonne", "a", "an option: with a colon");
+
+    ConfigException failure = catchThrowableOfType(ConfigException.class, builder::build);
+
+    assertThat(failure.details()).map(ConfigProblem::message).isEqualTo(failure.problems());
+    assertThat(failure.details())
+        .map(problem -> problem.source().orElse(null))
+        .containsExactly(
+            null,
+            new Source(new Origin.InEnvironment("DENGINE_CLUSTER_ZONE"), "cluster.zone"),
+            new Source(new Origin.InProgram("an option: with a colon"), "cluster.zonne"),
+            new Source(new Origin.InFile(file.toString(), 2, 1), "cluster.node_id"));
+  }
 
   @Test
   void aTypoNamesThePlaceAndTheNearestKey() {

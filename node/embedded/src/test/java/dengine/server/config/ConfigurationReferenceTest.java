@@ -40,7 +40,7 @@ final class ConfigurationReferenceTest {
 
     for (Setting<?> setting : Settings.ALL) {
       String variable = "DENGINE__" + setting.key().toUpperCase(Locale.ROOT).replace(".", "__");
-      List<String> problems = new ArrayList<>();
+      List<ConfigProblem> problems = new ArrayList<>();
 
       assertThat(ServerConfig.variable(setting.key())).isEqualTo(variable);
       assertThat(Environment.read(Map.of(variable, "1"), problems)).containsOnlyKeys(setting.key());
