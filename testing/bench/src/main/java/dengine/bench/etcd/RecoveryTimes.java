@@ -62,7 +62,10 @@ final class RecoveryTimes {
     cluster.kill(leader);
     write.run();
     double pause = secondsSince(killed);
-    return new Failover(pause, secondsToRestart(cluster, leader, ServerCluster.PATIENCE));
+    double restart = secondsToRestart(cluster, leader, ServerCluster.PATIENCE);
+    // Otherwise the next turn would move leadership back, and kill the same node again.
+    var _ = cluster.leader();
+    return new Failover(pause, restart);
   }
 
   /// A follower misses the load of all keys and catches up. Then it is killed, and shut down.
