@@ -127,7 +127,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
       if (ending) {
         return ExitCode.OK; // after a signal; SignalHandling sets the exit code
       }
-      requireOwnPorts();
+      requireOwnPorts(cluster);
       throw new CommandException(
           ExitCode.NODE_STOPPED, "all nodes have exited; their logs are in " + home.path());
     } finally {
@@ -184,7 +184,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     try (Client client = connector.connect(endpoints.endpoints(), ATTEMPT)) {
       while (System.nanoTime() < deadline && cluster.isAlive()) {
         Optional<String> serving = serving(client);
-        requireOwnPorts();
+        requireOwnPorts(cluster);
         if (serving.isPresent()) {
           return serving.get();
         }
@@ -193,7 +193,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    requireOwnPorts();
+    requireOwnPorts(cluster);
     throw new CommandException(
         ExitCode.NODE_STOPPED,
         "no leader; the nodes' logs end with:\n"
@@ -309,12 +309,13 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
     context.err().flush();
   }
 
-  private void requireOwnPorts() {
-    if (displaced.isDone()) {
+  private static void requireOwnPorts(DevCluster cluster) {
+    Optional<DevNode> withoutPort = cluster.exitedWith(ExitCode.ADDRESS_TAKEN);
+    if (withoutPort.isPresent()) {
       throw new CommandException(
           ExitCode.NODE_STOPPED,
           "another process has taken a port of node %d, so all nodes stop; run the command again"
-              .formatted(displaced.join().id()));
+              .formatted(withoutPort.get().id()));
     }
   }
 

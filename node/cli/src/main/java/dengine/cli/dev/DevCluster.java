@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -74,6 +75,14 @@ public final class DevCluster implements AutoCloseable {
   /// Whether at least one node runs.
   public boolean isAlive() {
     return processes.values().stream().anyMatch(Process::isAlive);
+  }
+
+  /// A node that has exited with this code, even if the callback has not been called yet.
+  public Optional<DevNode> exitedWith(int exitCode) {
+    return processes.entrySet().stream()
+        .filter(node -> !node.getValue().isAlive() && node.getValue().exitValue() == exitCode)
+        .map(Map.Entry::getKey)
+        .findFirst();
   }
 
   /// Waits until the last node has ended.
