@@ -10,6 +10,7 @@ import dengine.cli.output.Table;
 import dengine.server.config.EffectiveSetting;
 import dengine.server.config.Origin;
 import dengine.server.config.ServerConfig;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -44,7 +45,7 @@ final class ConfigCommand extends CliCommand implements Callable<Integer> {
               .println(Json.of(config.effective().stream().map(ConfigCommand::json).toList()));
       case VALUE -> context.out().print(toml(config));
     }
-    LocalWarnings.of(config).forEach(context::report);
+    LocalWarnings.of(config, List.of()).forEach(context::report);
     EtcdFlags.warnings(context.environment()).forEach(context::report);
     return ExitCode.OK;
   }

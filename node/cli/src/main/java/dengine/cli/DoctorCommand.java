@@ -66,12 +66,10 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
     askNode(address, findings);
     // A server that reports its backups has also checked its own heap and permissions.
     boolean reported = findings.stream().anyMatch(f -> f.subject().equals("backup"));
-    for (String warning : reported ? config.warnings() : LocalWarnings.of(config)) {
-      String withoutOrigin = warning.substring(warning.indexOf(": ") + 1);
-      if (findings.stream().noneMatch(f -> f.detail().endsWith(withoutOrigin))) {
-        findings.add(ofSetting(warning));
-      }
-    }
+    List<String> known = findings.stream().map(Finding::detail).toList();
+    List<String> warnings =
+        reported ? LocalWarnings.ofSettings(config, known) : LocalWarnings.of(config, known);
+    warnings.forEach(warning -> findings.add(ofSetting(warning)));
     if (output == OutputFormat.JSON) {
       context.out().println(Json.of(findings.stream().map(DoctorCommand::json).toList()));
     } else {

@@ -15,15 +15,37 @@ final class LocalWarnings {
 
   private LocalWarnings() {}
 
-  static List<String> of(ServerConfig config) {
-    List<String> warnings = new ArrayList<>(config.warnings());
+  /// The warnings that the settings alone cause.
+  ///
+  /// @param known the warnings of a running node, which are left out even if that node has its
+  ///     values from another source
+  static List<String> ofSettings(ServerConfig config, List<String> known) {
+    return config.warnings().stream()
+        .filter(warning -> known.stream().noneMatch(k -> k.endsWith(afterOrigin(config, warning))))
+        .toList();
+  }
+
+  private static String afterOrigin(ServerConfig config, String warning) {
+    return warning.substring(
+        config.effective().stream()
+            .map(setting -> setting.origin().toString())
+            .filter(warning::startsWith)
+            .mapToInt(String::length)
+            .max()
+            .orElse(0));
+  }
+
+  /// Like [#ofSettings], and also the warnings about the heap and the backup directory.
+  static List<String> of(ServerConfig config, List<String> known) {
     MemoryBudget heap = MemoryBudget.wholeHeap();
+    List<String> ofMemory = new ArrayList<>();
     if (config.stateMachine() == StateMachineKind.MEMORY) {
-      MemoryWarnings.ofStore(config.limits(), config.history(), heap)
-          .forEach(warning -> warnings.add(SAME_HEAP + warning));
+      ofMemory.addAll(MemoryWarnings.ofStore(config.limits(), config.history(), heap));
     }
-    MemoryWarnings.ofWatches(config.watch(), heap)
-        .forEach(warning -> warnings.add(SAME_HEAP + warning));
+    ofMemory.addAll(MemoryWarnings.ofWatches(config.watch(), heap));
+    ofMemory.removeAll(known);
+    List<String> warnings = new ArrayList<>(ofSettings(config, known));
+    ofMemory.forEach(warning -> warnings.add(SAME_HEAP + warning));
     config
         .backupDirectory()
         .flatMap(PathMistakes::unwritable)

@@ -61,6 +61,17 @@ final class NodeWarningsTest {
     }
   }
 
+  @Test
+  void doctorShowsAWarningOnceIfItHasTheSettingsOfTheNode() throws IOException {
+    Path file = directory.resolve("d.toml");
+    Files.writeString(file, "limits.max_data_size = '9000GiB'\nbackup.retain = '3'");
+    try (var _ = EmbeddedEngine.builder(config().set("backup.retain", "3").build()).start()) {
+      shell.run("doctor", "-c", file.toString(), "-d", directory.toString(), "--listen", address);
+
+      assertThat(shell.out).containsOnlyOnce("max_data_size =").containsOnlyOnce("backup.retain =");
+    }
+  }
+
   private ServerConfigBuilder config() {
     shell.connector = new GrpcConnector();
     return ServerConfig.builder()

@@ -30,7 +30,7 @@ public final class ConfigException extends RuntimeException {
     return new ConfigException(details.stream().map(ConfigProblem::message).toList(), details);
   }
 
-  /// The same problems as [#problems], each with the setting that it concerns.
+  /// The same problems as [#problems], each with the setting that it concerns, if known.
   public List<ConfigProblem> details() {
     return details;
   }
