@@ -1,5 +1,6 @@
 package shop;
 
+import dengine.api.OutcomeUnknownException;
 import dengine.api.QuotaExceededException;
 import dengine.client.ReplicaClient;
 import java.util.ArrayList;
@@ -79,6 +80,13 @@ final class Customers implements AutoCloseable {
     try {
       prices.put(id, client.submit(new Api.Place(id)));
     } catch (QuotaExceededException full) {
+      rejected.add(id);
+    } catch (OutcomeUnknownException failure) {
+      if (!(failure.getCause() instanceof QuotaExceededException)) {
+        throw failure;
+      }
+      // The leader was killed, and the retry met the full quota. The new leader would have returned
+      // the result of a committed attempt, so the audit requires that this order is absent too.
       rejected.add(id);
     }
     LockSupport.parkNanos(20_000_000);
