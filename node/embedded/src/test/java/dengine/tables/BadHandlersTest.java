@@ -182,7 +182,9 @@ final class BadHandlersTest {
   @Tag("slow")
   void queriesThatHangDelayNoCommandAndAreDroppedAtTheirDeadline() {
     try (var cluster = new TablesCluster(directory, 1)) {
-      cluster.set("raft.general_raft_timeout_duration_in_ms", "2s").startAll(service);
+      // The first four must hold their threads until the deadline of the last query has passed.
+      cluster.set("raft.general_raft_timeout_duration_in_ms", "2s");
+      cluster.startAll(service.timeLimit(Duration.ofSeconds(10)));
       var client = cluster.node(1).service(service);
       var queries = Stream.generate(() -> client.queryAsync(new Spin())).limit(3000).toList();
 
