@@ -72,7 +72,8 @@ public enum EtcdBug {
 
   private static TransactionResult mix(TransactionResult first, TransactionResult second) {
     List<RangeResult> ranges = new ArrayList<>(first.ranges());
-    if (!ranges.isEmpty() && ranges.size() == second.ranges().size()) {
+    // The other branch reads a different key last, which would be a different bug.
+    if (!ranges.isEmpty() && first.succeeded() == second.succeeded()) {
       ranges.set(ranges.size() - 1, second.ranges().getLast());
     }
     return new TransactionResult(
