@@ -147,7 +147,7 @@ final class BatchStatistics {
         missing.add(kind.name());
       }
     }
-    CommandKinds.all().stream()
+    CommandKinds.ofStoreWorkload().stream()
         .filter(kind -> !coverage.counts().containsKey(kind))
         .forEach(missing::add);
     return missing;

@@ -63,11 +63,12 @@ class SimulationTest {
     assertThat(undecided).isLessThanOrEqualTo(SEEDS / 50);
   }
 
-  /// Fails for a new kind of command until a workload generates it.
+  /// Fails for a new kind of command until a workload generates it. [TablesSimulationTest]
+  /// requires the remaining kinds.
   @Test
   @Tag("slow")
-  void everyKindOfCommandIsGenerated() {
-    Set<String> missing = new TreeSet<>(CommandKinds.all());
+  void everyKindOfStoreCommandIsGenerated() {
+    Set<String> missing = new TreeSet<>(CommandKinds.ofStoreWorkload());
     for (long seed = 1; seed <= MAX_SEEDS_FOR_ALL_KINDS && !missing.isEmpty(); seed++) {
       missing.removeAll(run(seed).marks().keySet());
     }

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.fixtures.TestSeed;
 import dengine.testkit.simulation.scenario.RunPlan;
+import dengine.testkit.simulation.workload.CommandKinds;
 import dengine.testkit.simulation.workload.TablesBug;
 import dengine.testkit.simulation.workload.TablesWorkload;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -36,8 +39,12 @@ final class TablesSimulationTest {
   }
 
   @Test
-  void twoSeedsPass() {
-    assertThat(eventsOf(2, false)).containsKey("timer fired");
+  void twoSeedsPassAndGenerateTheCommandsThatTheStoreWorkloadLacks() {
+    Set<String> remaining = new TreeSet<>(CommandKinds.all());
+    remaining.removeAll(CommandKinds.ofStoreWorkload());
+
+    assertThat(remaining).isNotEmpty();
+    assertThat(eventsOf(2, false).keySet()).contains("timer fired").containsAll(remaining);
   }
 
   @Test

@@ -14,7 +14,9 @@ import dengine.kv.access.GuardedStore;
 import dengine.kv.command.Action;
 import dengine.kv.command.LogCommand;
 import dengine.kv.encoding.EncodedCommand;
+import dengine.kv.rows.RowBatch;
 import dengine.raft.Entry;
+import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.scenario.Coverage;
 import java.util.List;
 import java.util.Set;
@@ -50,8 +52,19 @@ public final class CommandKinds {
     return kinds;
   }
 
-  /// Counts the kinds in an encoded command.
-  static void count(byte[] command, Coverage coverage) {
+  /// The kinds that [StoreWorkload] must generate. It runs no service, so it writes no rows.
+  public static Set<String> ofStoreWorkload() {
+    Set<String> kinds = all();
+    kinds.remove(kindByte(RowBatch.KIND));
+    return kinds;
+  }
+
+  /// Counts the kinds in the cluster's committed log.
+  static void countCommitted(SimulatedCluster cluster) {
+    cluster.checker().committed().commands().forEach(it -> count(it, cluster.coverage()));
+  }
+
+  private static void count(byte[] command, Coverage coverage) {
     coverage.hit(kindByte(command[1] & 0xff));
     LogCommand parsed = LogCommand.parse(command);
     if (parsed.action() instanceof Action.Commit(Transaction transaction)) {

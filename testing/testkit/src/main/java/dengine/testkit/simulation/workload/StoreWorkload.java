@@ -182,11 +182,7 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     simulatedWatchers.awaitEnd();
     activities.forEach(Activity::judge);
     decided = history.judge();
-    cluster
-        .checker()
-        .committed()
-        .commands()
-        .forEach(it -> CommandKinds.count(it, cluster.coverage()));
+    CommandKinds.countCommitted(cluster);
     if (features.restore()) {
       remains = Optional.of(backUp());
     }

@@ -283,6 +283,7 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
         "the consumer's events differ from the rows");
     cluster.coverage().hitIf(rows.stream().anyMatch(step -> step.id() < 0), "timer fired");
     cluster.checker().verify();
+    CommandKinds.countCommitted(cluster);
   }
 
   /// Empty if the read fails.
