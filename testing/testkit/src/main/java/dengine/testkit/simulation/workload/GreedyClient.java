@@ -1,6 +1,8 @@
 package dengine.testkit.simulation.workload;
 
 import dengine.api.Bytes;
+import dengine.api.ClosedException;
+import dengine.api.EngineStoppedException;
 import dengine.api.KeyRange;
 import dengine.api.LeaseRequest;
 import dengine.api.Operation;
@@ -124,7 +126,7 @@ final class GreedyClient implements Activity {
         grow(engine, value.length(), "put", () -> engine.client().async().put(key, value))
             .whenComplete(
                 (result, failure) -> {
-                  if (cause(failure) instanceof RejectedException) {
+                  if (isRejection(failure)) {
                     rejected.add(key);
                   }
                 });
@@ -156,7 +158,7 @@ final class GreedyClient implements Activity {
         .whenComplete(
             (result, failure) -> {
               check(
-                  used + bytes <= quota || cause(failure) instanceof RejectedException,
+                  used + bytes <= quota || isRejection(failure),
                   "a " + what + " was accepted with " + used + " of " + quota + " bytes in use");
               if (cause(failure) instanceof QuotaExceededException) {
                 rejections++;
@@ -172,6 +174,14 @@ final class GreedyClient implements Activity {
     if (used > limits.largestQuota() + OVERSHOOT_BYTES) {
       cluster.checker().check(false, machine, "holds " + used + " bytes, far above every quota");
     }
+  }
+
+  /// A leader that is stopping rejects writes without checking the quota.
+  private static boolean isRejection(@Nullable Throwable failure) {
+    Throwable cause = cause(failure);
+    return cause instanceof RejectedException
+        || cause instanceof ClosedException
+        || cause instanceof EngineStoppedException;
   }
 
   private static @Nullable Throwable cause(@Nullable Throwable failure) {
