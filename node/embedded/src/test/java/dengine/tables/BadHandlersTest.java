@@ -28,7 +28,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -203,13 +202,13 @@ final class BadHandlersTest {
   @Test
   void aFailureOfTheStoreStopsTheNodeEvenIfTheHandlerCatchesIt() {
     var failure = new StorageException.IoFailure("reading", directory, new IOException("EIO"));
-    AtomicBoolean fails = new AtomicBoolean();
+    AtomicReference<Thread> reader = new AtomicReference<>();
     Service<State, Void> careless =
         Service.transactional("bad", State.class)
             .command(
                 Count.class,
                 (state, count, context) -> {
-                  fails.set(true);
+                  reader.set(Thread.currentThread());
                   try {
                     return state.rows.get("n").orElse(0);
                   } catch (RuntimeException ignored) {
@@ -218,29 +217,32 @@ final class BadHandlersTest {
                 });
     var tuning =
         new TableServices.Tuning(
-            Capacities.STANDARD, host -> failing(RunnerHost.class, host, fails, failure));
+            Capacities.STANDARD, host -> failing(RunnerHost.class, host, reader, failure));
     try (var cluster = new TablesCluster(directory, 1)) {
       cluster.customize((id, builder) -> builder.tuning(tuning)).startAll(careless);
 
       Throwable error = catchThrowable(() -> cluster.node(1).service(careless).submit(new Count()));
 
-      // The outcome is unknown if the node stops before the runner has replied.
+      // The outcome is unknown if the node stops while a second attempt is in flight.
       Throwable stopped = error instanceof OutcomeUnknownException ? error.getCause() : error;
       assertThat(stopped).isInstanceOf(EngineStoppedException.class).hasCause(failure);
       assertThatThrownBy(cluster.node(1).terminated()::join).hasCause(failure);
     }
   }
 
-  /// Wraps a host or its view, so that reads of rows fail on demand.
-  private static <T> T failing(Class<T> type, T real, AtomicBoolean fails, RuntimeException error) {
+  /// Wraps a host or its view, so that the next read of a row by `reader` fails. The node's other
+  /// threads read through the same host, and must not consume the failure.
+  private static <T> T failing(
+      Class<T> type, T real, AtomicReference<Thread> reader, RuntimeException error) {
     InvocationHandler calls =
         (proxy, method, arguments) -> {
-          if (method.getName().equals("get") && fails.getAndSet(false)) {
+          if (method.getName().equals("get")
+              && reader.compareAndSet(Thread.currentThread(), null)) {
             throw error;
           }
           Object result = method.invoke(real, arguments);
           return result instanceof RowView view
-              ? failing(RowView.class, view, fails, error)
+              ? failing(RowView.class, view, reader, error)
               : result;
         };
     return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, calls));
