@@ -100,6 +100,8 @@ final class MemberPatternClusterTest {
   void wipedInitialMembersFormNoSecondClusterWhileLaterOnesHaveData() {
     startFive();
     wipe(1, 2, 3);
+    // Until it steps down, a leader without a quorum may reject the join with a different error.
+    RestartableNodes.eventually(() -> !nodes.get(4).isLeader() && !nodes.get(5).isLeader());
     settings.put("cluster.join_timeout", "2s");
 
     for (int id : List.of(1, 2, 3)) {
