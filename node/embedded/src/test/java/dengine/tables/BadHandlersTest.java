@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import dengine.api.ClosedException;
 import dengine.api.EngineStoppedException;
-import dengine.api.OutcomeUnknownException;
 import dengine.api.RateLimitedException;
 import dengine.api.service.Command;
 import dengine.api.service.Query;
@@ -221,11 +220,9 @@ final class BadHandlersTest {
     try (var cluster = new TablesCluster(directory, 1)) {
       cluster.customize((id, builder) -> builder.tuning(tuning)).startAll(careless);
 
-      Throwable error = catchThrowable(() -> cluster.node(1).service(careless).submit(new Count()));
-
-      // The outcome is unknown if the node stops while a second attempt is in flight.
-      Throwable stopped = error instanceof OutcomeUnknownException ? error.getCause() : error;
-      assertThat(stopped).isInstanceOf(EngineStoppedException.class).hasCause(failure);
+      assertThatThrownBy(() -> cluster.node(1).service(careless).submit(new Count()))
+          .isInstanceOf(EngineStoppedException.class)
+          .hasCause(failure);
       assertThatThrownBy(cluster.node(1).terminated()::join).hasCause(failure);
     }
   }
