@@ -17,8 +17,13 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /// Reads a snapshot of a [RocksStore] as the stream that every store can restore. It opens the
-/// parts as a read-only database, through links in a temporary directory.
+/// parts as a read-only database, through links or copies in a temporary directory.
 final class PartsConverter {
+
+  /// On Windows, symbolic links need a privilege, and a hard link may be impossible to remove while
+  /// the running store has the same file open.
+  private static final PartsDirectory.Tables TABLES =
+      PortableFiles.WINDOWS ? PartsDirectory.Tables.COPIES : PartsDirectory.Tables.SYMBOLIC_LINKS;
 
   private interface Reader {
     void read(Database database) throws IOException;
@@ -72,7 +77,7 @@ final class PartsConverter {
     Path temporary = Files.createTempDirectory("dengine-rocksdb-snapshot-");
     PartsDirectory directory = new PartsDirectory(parts, temporary);
     try {
-      directory.fill(PartsDirectory.Tables.SYMBOLIC_LINKS, cancelled);
+      directory.fill(TABLES, cancelled);
       Database database = directory.openReadOnly(index, term, time);
       try {
         reader.read(database);
