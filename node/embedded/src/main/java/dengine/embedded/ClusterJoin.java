@@ -2,6 +2,7 @@ package dengine.embedded;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
+import dengine.api.MembershipChangeRefusedException;
 import dengine.api.NewMember;
 import dengine.engine.Node;
 import dengine.engine.ReplicaStatus;
@@ -44,6 +45,9 @@ final class ClusterJoin {
   /// Null unless the node is an initial member of a `MemberPattern`.
   private final @Nullable OrdinalStart ordinal;
 
+  /// Whether a search has logged the addresses at which only a forwarder responds.
+  private volatile boolean hasWarned;
+
   /// @param machine the name of the node's state machine, which the cluster to join must run too
   /// @param given the application's storage; null for files in the data directory
   ClusterJoin(
@@ -71,13 +75,19 @@ final class ClusterJoin {
   ///
   /// @param checkMachine whether to ask the cluster to join for its state machine, even if the
   ///     configuration has its id
-  EngineConfig locate(RandomGenerator random, boolean checkMachine) {
+  /// @param onNewDisk runs before other nodes are asked, which only a node without data does
+  EngineConfig locate(RandomGenerator random, boolean checkMachine, Runnable onNewDisk) {
     if (config.clusterId().isEmpty() && (ordinal != null || !config.isClusterKnown())) {
-      return config.withClusterId(
-          owner().map(MetaStore.Identity::clusterId).orElseGet(() -> clusterOfNewDisk(random)));
+      Optional<MetaStore.Identity> owner = owner();
+      if (owner.isPresent()) {
+        return config.withClusterId(owner.get().clusterId());
+      }
+      onNewDisk.run();
+      return config.withClusterId(clusterOfNewDisk(random));
     }
     Join join = config.join();
     if (checkMachine && join != null && owner().isEmpty()) {
+      onNewDisk.run();
       var unused = find(join);
     }
     return config;
@@ -101,7 +111,20 @@ final class ClusterJoin {
 
   private ClusterSearch.Result findExisting(List<String> addresses) {
     try (PeerSecurity security = PeerSecurity.of(config.tls())) {
-      return ClusterSearch.run(addresses, security, machine, settings.joinTimeout());
+      int initial = config.members().size() - 1;
+      ClusterSearch.Result result =
+          ClusterSearch.run(addresses, initial, security, machine, settings.joinTimeout());
+      if (result.isDecided() && !result.unanswered().isEmpty() && !hasWarned) {
+        hasWarned = true;
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "event=search-unanswered node={0} addresses={1} detail=\"these addresses accept"
+                + " connections, but no node responds there, so they count as members that are"
+                + " not running\"",
+            String.valueOf(config.nodeId()),
+            String.join(",", result.unanswered()));
+      }
+      return result;
     }
   }
 
@@ -170,7 +193,14 @@ final class ClusterJoin {
       String address = located.self().address();
       return introduce(join(join, address, security, node, storage), node, transport);
     } catch (ClusterUnavailableException failure) {
-      throw ordinal == null ? failure : notAdmitted(located, failure);
+      throw ordinal == null
+          ? failure
+          : new ClusterUnavailableException(notAdmitted(located, failure), failure);
+    } catch (MembershipChangeRefusedException failure) {
+      // A leader that has lost its quorum responds with this until it steps down.
+      throw ordinal == null
+          ? failure
+          : new MembershipChangeRefusedException(failure.reason(), notAdmitted(located, failure));
     }
   }
 
@@ -185,14 +215,11 @@ final class ClusterJoin {
     return members;
   }
 
-  private static ClusterUnavailableException notAdmitted(
-      EngineConfig located, ClusterUnavailableException cause) {
-    return new ClusterUnavailableException(
-        ("node %d has no data, and does not bootstrap a second cluster because other members have"
-                + " the data of cluster %x. If that cluster has permanently lost its quorum, use"
-                + " 'dengine recover' on a surviving member, or restore a backup. Cause: %s")
-            .formatted(located.nodeId(), located.effectiveClusterId(), cause.getMessage()),
-        cause);
+  private static String notAdmitted(EngineConfig located, RuntimeException cause) {
+    return ("node %d has no data, and does not bootstrap a second cluster because other members"
+            + " have the data of cluster %x. If that cluster has permanently lost its quorum, use"
+            + " 'dengine recover' on a surviving member, or restore a backup. Cause: %s")
+        .formatted(located.nodeId(), located.effectiveClusterId(), cause.getMessage());
   }
 
   private static boolean isWaiting(Node node) {

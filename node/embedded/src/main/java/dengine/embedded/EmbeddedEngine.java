@@ -251,7 +251,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   public static EngineConfig located(EngineConfig config) {
     return new ClusterJoin(
             config, MachineName.STORE, null, StorageOptions.DEFAULT, ServerConfig.defaults())
-        .locate(new SecureRandom(), false);
+        .locate(new SecureRandom(), false, () -> {});
   }
 
   /// The state machine of this engine, for reading what this node has applied.

@@ -23,7 +23,7 @@ record NodePort(GrpcTransport grpc, String listenAddress) {
 
   /// Until [#finishStart], calls of services that are not registered yet are told to retry.
   ///
-  /// @param config with the cluster's id
+  /// @param config need not have the cluster's id yet
   /// @throws UncheckedIOException if the address cannot be listened on
   static NodePort open(
       String address,
@@ -32,7 +32,7 @@ record NodePort(GrpcTransport grpc, String listenAddress) {
       PeerSecurity security,
       MemoryBudget memory) {
     TransportOptions options =
-        TransportOptions.of(address, config.effectiveClusterId(), config.nodeId())
+        TransportOptions.of(address, 0, config.nodeId())
             .withMachine(new MachineKind(machine, MachineName.tag(machine)))
             .withCapacityFor(config.raft().maxMessageBytes(), config.limits().maxRequestBytes());
     try {
@@ -44,7 +44,12 @@ record NodePort(GrpcTransport grpc, String listenAddress) {
     }
   }
 
-  /// Tells the transport where this node and the other members are, and whether it has data.
+  /// Tells nodes that search for a cluster that this one has no data, so that they need not wait.
+  void declareEmpty() {
+    grpc.server().declareEmpty();
+  }
+
+  /// Tells the transport its cluster, where the members are, and whether this node has data.
   ///
   /// @param fromSettings false for a plain [EngineConfig], whose addresses are taken literally.
   ///     With settings, they are also tried if the log has others
@@ -54,8 +59,9 @@ record NodePort(GrpcTransport grpc, String listenAddress) {
       StorageEngine storage,
       boolean fromSettings,
       Optional<MemberPattern> pattern) {
+    grpc.assignCluster(config.effectiveClusterId());
     if (!OrdinalStart.hasData(storage)) {
-      grpc.server().declareEmpty();
+      declareEmpty();
     }
     for (MemberAddress member : config.members()) {
       if (member.id() != config.nodeId()) {

@@ -33,8 +33,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The one path from settings to a running node, for the server, [EmbeddedEngine] and [Replica]. It
-/// finds the cluster, opens the storage and the ports, starts the node and joins. The builders set
-/// the fields.
+/// opens the ports, finds the cluster, opens the storage, starts the node and joins. The builders
+/// set the fields.
 final class NodeSetup {
   private static final System.Logger LOG = System.getLogger(EmbeddedNode.class.getName());
   private static final ServerConfig DEFAULTS = ServerConfig.defaults();
@@ -144,13 +144,14 @@ final class NodeSetup {
   }
 
   /// A server's exit code reports a busy port first, and its clients learn that it is starting. The
-  /// member of a pattern must not look absent to a search while it recovers its log (rule I5).
+  /// member of a pattern must be able to tell a search whether it has data, both while it recovers
+  /// its log and while it searches itself (rule I5).
   private boolean opensPortFirst() {
     return server != null || (opensPort() && settings.memberPattern().isPresent());
   }
 
-  private NodePort openPort(EngineConfig located, String machine, Operations operations) {
-    NodePort port = NodePort.open(listenAddress, located, machine, operations.security(), memory);
+  private NodePort openPort(String machine, Operations operations) {
+    NodePort port = NodePort.open(listenAddress, config, machine, operations.security(), memory);
     if (server != null) {
       port.grpc().expectCalls();
     }
@@ -168,17 +169,16 @@ final class NodeSetup {
       String machine = kind.prepare();
       operations.open(this::handleHttpFailure);
       var cluster = new ClusterJoin(config, machine, storage, storageOptions, settings);
-      EngineConfig located = cluster.locate(random, asksToJoin);
+      port = opensPortFirst() ? openPort(machine, operations) : null;
+      EngineConfig located =
+          cluster.locate(random, asksToJoin, port == null ? () -> {} : port::declareEmpty);
       var identity = new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
-      if (opensPortFirst()) {
-        port = openPort(located, machine, operations);
-      }
       if (engine == null) {
         engine = FileStorageEngine.open(located.dataDir(), identity, storageOptions);
       }
       MachineName.requireOwner(machine, engine, storage == null ? config.dataDir() : engine);
       if (port == null && opensPort()) {
-        port = openPort(located, machine, operations);
+        port = openPort(machine, operations);
       }
       if (port != null) {
         located = port.introduceMembers(located, engine, fromSettings, settings.memberPattern());

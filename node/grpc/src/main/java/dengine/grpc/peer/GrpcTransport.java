@@ -57,7 +57,6 @@ public final class GrpcTransport implements Transport {
   /// How long a client may keep memory without progress while others need it.
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  private final TransportOptions options;
   private final PeerSecurity security;
   private final int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
   private final EventLoopGroup loops;
@@ -72,6 +71,7 @@ public final class GrpcTransport implements Transport {
   private final Map<Integer, String> fallbacks = new ConcurrentHashMap<>();
   private final PeerLinks peerLinks = new PeerLinks(this::link);
   private final List<Supplier<StatusResponse>> statusParts = new CopyOnWriteArrayList<>();
+  private volatile TransportOptions options;
   private volatile String advertised = "";
   private volatile @Nullable Gatekeeper gate;
   private volatile boolean sharesThread;
@@ -271,6 +271,13 @@ public final class GrpcTransport implements Transport {
   /// they are now.
   public void fallback(int id, String address) {
     fallbacks.put(id, address);
+  }
+
+  /// Sets the cluster of a node that has listened before it knew it. Call it before [#start], and
+  /// before services are registered.
+  public void assignCluster(long clusterId) {
+    options = options.withClusterId(clusterId);
+    peerService.assignCluster(clusterId);
   }
 
   /// Sets the address that this node tells the peers it connects to, so that they can respond even

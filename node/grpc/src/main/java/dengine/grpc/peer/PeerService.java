@@ -36,6 +36,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
   private final IntConsumer peerArrived;
   private final Consumer<SocketAddress> connectionOfPeer;
   private final Set<Incoming> open = ConcurrentHashMap.newKeySet();
+  private volatile long clusterId;
   private volatile @Nullable Receiver receiver;
   private volatile Supplier<Capacity> capacity = () -> Capacity.UNLIMITED;
   private volatile @Nullable Gatekeeper gate;
@@ -51,6 +52,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
       IntConsumer peerArrived,
       Consumer<SocketAddress> connectionOfPeer) {
     this.options = options;
+    this.clusterId = options.clusterId();
     this.security = security;
     this.log = log;
     this.peerArrived = peerArrived;
@@ -61,6 +63,10 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
     return ServerServiceDefinition.builder("dengine.v1.Peer")
         .addMethod(Handshake.LINK, this)
         .build();
+  }
+
+  void assignCluster(long id) {
+    clusterId = id;
   }
 
   /// Sets what peers are told with each echo.
@@ -118,11 +124,13 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
       return reject(
           call, "unknown", Status.FAILED_PRECONDITION.withDescription("no valid handshake"));
     }
-    Status verdict = handshake.check(options.clusterId(), options.nodeId(), options.machine());
-    if (!verdict.isOk()) {
+    Receiver messages = receiver;
+    long cluster = clusterId;
+    Status verdict = handshake.check(cluster, options.nodeId(), options.machine());
+    boolean looksForCluster = cluster == 0 && messages == null;
+    if (!verdict.isOk() && !looksForCluster) {
       return reject(call, "node " + handshake.from(), verdict);
     }
-    Receiver messages = receiver;
     if (messages == null) {
       return Calls.reject(
           call, Status.UNAVAILABLE.withDescription("node " + options.nodeId() + " is starting"));

@@ -6,7 +6,8 @@ import java.time.Duration;
 /// The identity and listen address of a node, and the limits of its connections.
 ///
 /// @param listen address to listen on, `host:port`; port 0 takes a free one
-/// @param clusterId the cluster this node belongs to; connections from another one are rejected
+/// @param clusterId the cluster this node belongs to; connections from another one are rejected.
+///     It is 0 for a node that listens before it knows its cluster
 /// @param nodeId this node's number, at least 1
 /// @param maxQueuedBytes the maximum number of bytes that wait for one peer; beyond it messages are
 ///     dropped
@@ -53,6 +54,20 @@ public record TransportOptions(
         Duration.ofSeconds(1),
         Duration.ofSeconds(2),
         MachineKind.STORE);
+  }
+
+  /// The same for a node of this cluster.
+  TransportOptions withClusterId(long id) {
+    return new TransportOptions(
+        listen,
+        id,
+        nodeId,
+        maxQueuedBytes,
+        maxMessageBytes,
+        maxCallsPerConnection,
+        connectTimeout,
+        silenceTimeout,
+        machine);
   }
 
   /// The same with another bound on the bytes that wait for one peer.

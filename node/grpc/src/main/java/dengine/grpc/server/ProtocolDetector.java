@@ -25,6 +25,10 @@ final class ProtocolDetector {
   /// How every connection of HTTP/2 begins (RFC 9113, 3.4).
   private static final byte[] PREFACE = "PRI ".getBytes(StandardCharsets.US_ASCII);
 
+  /// A client that wrongly uses TLS learns it from gRPC's first frame. As an HTTP request, its
+  /// handshake would get no response while the node is starting.
+  private static final byte[] TLS_HANDSHAKE = {0x16, 0x03};
+
   private static final int MAX_LINE_BYTES = 64 << 10;
   private static final int MAX_HEADER_BYTES = 128 << 10;
 
@@ -86,7 +90,7 @@ final class ProtocolDetector {
         Attributes origin = Calls.attributes(context.channel());
         context.pipeline().addAfter(context.name(), null, new CloseGuard());
         context.pipeline().addAfter(context.name(), null, peers.framed().apply(origin));
-      } else if (!http.isOffered() || agrees(in, PREFACE)) {
+      } else if (!http.isOffered() || agrees(in, PREFACE) || agrees(in, TLS_HANDSHAKE)) {
         PacedFrames.install(context, grpc, maxMessageBytes);
         Http2Exchanges.install(grpc, paced, http, maxRequestBytes);
         CancellationLimit.install(grpc, maxCalls);

@@ -59,14 +59,15 @@ final class StartingNodeTest {
   void aSearchForTheClusterIsUndecidedUntilTheNodeSaysThatItIsEmpty() {
     transport.server().expectServices(true);
     List<String> addresses = List.of(TestPorts.address(), transport.address());
-    assertThat(ClusterSearch.run(addresses, PeerSecurity.OFF, "", Duration.ZERO).undecided())
+    assertThat(ClusterSearch.run(addresses, 2, PeerSecurity.OFF, "", Duration.ZERO).undecided())
         .singleElement()
         .asString()
         .contains(transport.address(), "starting");
 
     transport.server().declareEmpty();
 
-    ClusterSearch.Result result = ClusterSearch.run(addresses, PeerSecurity.OFF, "", Duration.ZERO);
+    ClusterSearch.Result result =
+        ClusterSearch.run(addresses, 2, PeerSecurity.OFF, "", Duration.ZERO);
     assertThat(result.isDecided()).isTrue();
     assertThat(result.found()).isEmpty();
   }

@@ -9,6 +9,8 @@ import dengine.embedded.MemberAddress;
 import dengine.engine.Configuration;
 import dengine.engine.Node;
 import dengine.grpc.admin.ClusterSearch;
+import dengine.grpc.admin.ClusterSearch.NothingFound;
+import dengine.grpc.admin.ClusterSearch.Response;
 import dengine.grpc.admin.JoinClient;
 import dengine.operations.OrdinalStart;
 import dengine.raft.Membership;
@@ -26,11 +28,13 @@ import dengine.testkit.storage.SimulatedDisk;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -48,7 +52,9 @@ final class OrdinalCluster implements SystemUnderTest.Workload {
     /// A node that has found no cluster at startup never asks again.
     ONE_SEARCH,
     /// A node that is still loading its data counts as empty.
-    UNKNOWN_IS_EMPTY
+    UNKNOWN_IS_EMPTY,
+    /// Whatever accepts a connection counts as a member that may have data.
+    FORWARDER_IS_A_MEMBER
   }
 
   static final List<Integer> IDS = List.of(1, 2, 3, 4, 5);
@@ -61,6 +67,12 @@ final class OrdinalCluster implements SystemUnderTest.Workload {
 
   /// The machines that are reachable and have data, but whose nodes have not started yet.
   final Set<Integer> loading = new HashSet<>();
+
+  /// What a search gets from those machines.
+  Response whileLoading = new ClusterSearch.Undecided("the node is starting");
+
+  /// What a search gets from an address without a node, which depends on the forwarders.
+  NothingFound withoutNode = NothingFound.EMPTY;
 
   private final EventScheduler scheduler = new EventScheduler();
   private final Bug bug;
@@ -173,16 +185,26 @@ final class OrdinalCluster implements SystemUnderTest.Workload {
   }
 
   private ClusterSearch.Result search(int from, List<String> addresses) {
-    return new ClusterSearch.Result(
-        reachable(from, addresses)
-            .filter(other -> bug != Bug.NO_SEARCH && hasData(other))
-            .map(other -> new ClusterSearch.Found(other.id(), describe(other)))
-            .findFirst(),
-        loading.stream()
-            .filter(unused -> bug != Bug.UNKNOWN_IS_EMPTY)
-            .map(id -> machine(id).address())
-            .filter(addresses::contains)
-            .toList());
+    SequencedMap<String, Response> responses = new LinkedHashMap<>();
+    addresses.forEach(address -> responses.put(address, probe(from, address)));
+    ClusterSearch.Result result = ClusterSearch.Result.of(responses, initialSize - 1, false);
+    simulated.coverage().hitIf(!result.unanswered().isEmpty(), "only a forwarder responds");
+    return result;
+  }
+
+  private Response probe(int from, String address) {
+    if (loading.stream().anyMatch(id -> machine(id).isAt(address))) {
+      return bug == Bug.UNKNOWN_IS_EMPTY ? NothingFound.EMPTY : whileLoading;
+    }
+    Optional<Node> other = reachable(from, List.of(address)).findFirst();
+    if (other.isEmpty()) {
+      return bug == Bug.FORWARDER_IS_A_MEMBER && withoutNode != NothingFound.EMPTY
+          ? new ClusterSearch.Undecided("nothing")
+          : withoutNode;
+    }
+    return bug != Bug.NO_SEARCH && hasData(other.get())
+        ? new ClusterSearch.Found(other.get().id(), describe(other.get()))
+        : NothingFound.EMPTY;
   }
 
   private Stream<Node> reachable(int from, List<String> addresses) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.fixtures.TestSeed;
+import dengine.grpc.admin.ClusterSearch.NothingFound;
 import dengine.testkit.simulation.OrdinalCluster.Bug;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import java.util.ArrayList;
@@ -22,12 +23,15 @@ final class OrdinalSimulationTest {
 
   private static final int SEEDS = Integer.getInteger("ordinal.seeds", 40);
   private static final int FAULTS = 40;
+  private static final List<NothingFound> FORWARDERS = List.of(NothingFound.values());
 
   private final Set<String> seen = new TreeSet<>();
 
   @Test
   void fiveNodesFormOneCluster() {
     simulate(3, Bug.NONE);
+
+    assertThat(seen).contains("only a forwarder responds");
   }
 
   @Test
@@ -61,21 +65,50 @@ final class OrdinalSimulationTest {
   }
 
   @Test
+  void aSearchThatTakesAForwarderForAMemberIsFound() {
+    var cluster = new OrdinalCluster(TestSeed.get(), Bug.FORWARDER_IS_A_MEMBER);
+    cluster.withoutNode = NothingFound.DROPPED;
+
+    for (int step = 0; step < 20; step++) {
+      IDS.forEach(id -> cluster.machine(id).start());
+      cluster.run(100);
+    }
+
+    assertThat(List.of(1, 2, 3)).noneMatch(id -> cluster.machine(id).isUp());
+  }
+
+  @Test
   void noClusterFormsBesideMembersThatAreStillLoading() {
-    startBesideLoadingMembers(Bug.NONE);
+    var cluster = new OrdinalCluster(TestSeed.get(), Bug.NONE);
+    cluster.withoutNode = NothingFound.SILENT;
+
+    startBesideLoadingMembers(cluster);
+
+    assertThat(seen).contains("a search is undecided", "an initial member joins");
+  }
+
+  @Test
+  @Tag("slow")
+  void noClusterFormsBesideMembersThatArePaused() {
+    var cluster = new OrdinalCluster(TestSeed.get(), Bug.NONE);
+    cluster.withoutNode = NothingFound.DROPPED;
+    cluster.whileLoading = NothingFound.SILENT;
+
+    startBesideLoadingMembers(cluster);
 
     assertThat(seen).contains("a search is undecided", "an initial member joins");
   }
 
   @Test
   void aSearchThatTakesALoadingMemberForEmptyIsFound() {
-    assertThatThrownBy(() -> startBesideLoadingMembers(Bug.UNKNOWN_IS_EMPTY))
+    var cluster = new OrdinalCluster(TestSeed.get(), Bug.UNKNOWN_IS_EMPTY);
+
+    assertThatThrownBy(() -> startBesideLoadingMembers(cluster))
         .hasMessageContaining("a second cluster accepts writes");
   }
 
   /// The initial members lose their disks, and start while nodes 4 and 5 load their state.
-  private void startBesideLoadingMembers(Bug bug) {
-    var cluster = new OrdinalCluster(TestSeed.get(), bug);
+  private void startBesideLoadingMembers(OrdinalCluster cluster) {
     settle(cluster);
     List<Integer> survivors = List.of(4, 5);
     survivors.forEach(id -> cluster.machine(id).crash());
@@ -106,6 +139,7 @@ final class OrdinalSimulationTest {
     for (long seed = TestSeed.get(); seed < TestSeed.get() + seeds; seed++) {
       try {
         var cluster = new OrdinalCluster(seed, bug);
+        cluster.withoutNode = FORWARDERS.get(Math.floorMod(seed, FORWARDERS.size()));
         if (withFaults) {
           startUnderFaults(cluster);
         }
