@@ -27,13 +27,25 @@ final class RestoredClusterTest {
 
   @Test
   void clientContinuesWithTheClusterThatReplacedItsOwn() throws Exception {
+    assertContinuesAfter(() -> cluster.id = 8);
+  }
+
+  @Test
+  void clientContinuesWithAReplacementThatHasALeaderButNoIdentity() throws Exception {
+    cluster.identity = 99;
+    cluster.welcomeNamesLeader = true;
+
+    assertContinuesAfter(() -> cluster.identity = 0);
+  }
+
+  private void assertContinuesAfter(Runnable replacement) throws Exception {
     try (GrpcClient client =
         GrpcClient.builder(cluster.endpoints()).deadline(Duration.ofSeconds(30)).connect()) {
       client.put("a", "1");
 
       cluster.node(1).kill();
       cluster.node(2).kill();
-      cluster.id = 8;
+      replacement.run();
       cluster.node(1).start();
       cluster.node(2).start();
 

@@ -18,6 +18,12 @@ final class ScriptedCluster implements AutoCloseable {
   volatile long id = 7;
   volatile int leader = 1;
 
+  /// The identity that the servers state; 0 for none.
+  volatile long identity;
+
+  /// Whether the servers name the leader when a session begins.
+  volatile boolean welcomeNamesLeader;
+
   /// Whether rejections name the leader.
   volatile boolean hints = true;
 

@@ -236,6 +236,8 @@ final class ScriptedServer implements AutoCloseable {
               .setWelcome(
                   Welcome.newBuilder()
                       .setClusterId(cluster.id)
+                      .setClusterIdentity(cluster.identity)
+                      .setLeaderId(cluster.welcomeNamesLeader ? cluster.leader : 0)
                       .setNodeId(id)
                       .setMaxInFlight(1000)
                       .setMaxRequestBytes(cluster.maxRequestBytes)
