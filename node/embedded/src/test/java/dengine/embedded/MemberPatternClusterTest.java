@@ -6,9 +6,26 @@ import static org.awaitility.Awaitility.await;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.api.InvalidRequestException;
+import dengine.api.MembershipChangeRefusedException;
+import dengine.api.MembershipChangeRefusedException.Reason;
 import dengine.fixtures.TestPorts;
+import dengine.grpc.call.WireError;
+import dengine.grpc.peer.GrpcTransport;
+import dengine.grpc.peer.TransportOptions;
+import dengine.proto.cluster.ClusterManagementServiceGrpc.ClusterManagementServiceImplBase;
+import dengine.proto.cluster.ClusterMembership;
+import dengine.proto.cluster.JoinRequest;
+import dengine.proto.cluster.JoinResponse;
+import dengine.proto.cluster.MetadataRequest;
+import dengine.proto.cluster.NodeMeta;
+import dengine.proto.v1.AdminGrpc;
+import dengine.proto.v1.StatusRequest;
+import dengine.proto.v1.StatusResponse;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -99,16 +116,53 @@ final class MemberPatternClusterTest {
   @Test
   void wipedInitialMembersFormNoSecondClusterWhileLaterOnesHaveData() {
     startFive();
+    nodes.makeLeader(4);
     wipe(1, 2, 3);
-    // Until it steps down, a leader without a quorum may reject the join with a different error.
-    RestartableNodes.eventually(() -> !nodes.get(4).isLeader() && !nodes.get(5).isLeader());
     settings.put("cluster.join_timeout", "2s");
 
     for (int id : List.of(1, 2, 3)) {
       assertThatThrownBy(() -> start(id))
-          .isInstanceOf(ClusterUnavailableException.class)
+          // Until it steps down, the leader may respond with the second one.
+          .isInstanceOfAny(
+              ClusterUnavailableException.class, MembershipChangeRefusedException.class)
           .hasMessageContaining("node " + id + " has no data, and does not bootstrap a second")
           .hasMessageContaining("dengine recover");
+    }
+  }
+
+  @Test
+  void aLeaderThatHasNotSteppedDownYetLeadsToTheSameAdvice() throws IOException {
+    try (var leader = GrpcTransport.listen(TransportOptions.of("127.0.0.4:" + port, 7, 4))) {
+      leader.server().register(new StatusWithData().bindService(), false);
+      leader.server().register(new JoinsWithoutQuorum().bindService(), false);
+
+      assertThatThrownBy(() -> start(1))
+          .isInstanceOf(MembershipChangeRefusedException.class)
+          .hasMessageContainingAll("does not bootstrap a second", "dengine recover", "no quorum");
+    }
+  }
+
+  private static final class StatusWithData extends AdminGrpc.AdminImplBase {
+    @Override
+    public void status(StatusRequest request, StreamObserver<StatusResponse> caller) {
+      caller.onNext(StatusResponse.newBuilder().setId(4).setClusterId(7).setLastIndex(9).build());
+      caller.onCompleted();
+    }
+  }
+
+  private final class JoinsWithoutQuorum extends ClusterManagementServiceImplBase {
+    @Override
+    public void getClusterMetadata(
+        MetadataRequest request, StreamObserver<ClusterMembership> caller) {
+      var self = NodeMeta.newBuilder().setId(4).setAddress("127.0.0.4:" + port);
+      caller.onNext(ClusterMembership.newBuilder().addNodes(self).build());
+      caller.onCompleted();
+    }
+
+    @Override
+    public void joinCluster(JoinRequest request, StreamObserver<JoinResponse> caller) {
+      var refusal = new MembershipChangeRefusedException(Reason.WOULD_LOSE_QUORUM, "no quorum");
+      caller.onError(Status.FAILED_PRECONDITION.asException(WireError.of(refusal).trailers()));
     }
   }
 
