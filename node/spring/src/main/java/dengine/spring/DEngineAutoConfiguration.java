@@ -2,6 +2,7 @@ package dengine.spring;
 
 import java.io.IOException;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
@@ -29,6 +30,13 @@ final class DEngineAutoConfiguration {
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static ConfigurationPropertiesBindHandlerAdvisor dengineConfigVariableExemption() {
     return Variables.ConfigExemption::new;
+  }
+
+  /// Runs before any bean is created, because a mistyped variable may be why one is missing.
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static BeanFactoryPostProcessor dengineUnknownVariables(Environment environment) {
+    return beans -> UnknownVariables.warn(environment);
   }
 
   /// Lazy, because only an application with an embedded node has one.

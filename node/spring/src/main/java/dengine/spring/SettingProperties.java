@@ -106,6 +106,11 @@ final class SettingProperties {
             || KEYS.stream().map(key -> name(key.replace('_', '.'))).anyMatch(whole::equals));
   }
 
+  /// Whether a variable is in a section of the settings, where [#read] rejects unknown names.
+  static boolean isInSection(String variable) {
+    return isInSection(ConfigurationPropertyName.adapt(variable, '_'));
+  }
+
   private static boolean isInSection(ConfigurationPropertyName name) {
     return SECTIONS.stream().anyMatch(section -> section.isAncestorOf(name));
   }

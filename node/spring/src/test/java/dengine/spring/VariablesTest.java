@@ -40,7 +40,7 @@ class VariablesTest {
       Pattern.compile("\\b((DENGINE|RAFT_|XDG)_[A-Z_]*[A-Z]|CONFIG_PATH|HOSTNAME|COLUMNS)\\b");
 
   /// What Kubernetes sets for a Service named `dengine`.
-  private static final Map<String, String> SERVICE_LINKS =
+  static final Map<String, String> SERVICE_LINKS =
       Map.of(
           "DENGINE_PORT", "tcp://127.0.0.1:9081",
           "DENGINE_PORT_9081_TCP", "tcp://127.0.0.1:9081",
@@ -126,6 +126,8 @@ class VariablesTest {
             "12"))
         .withPropertyValues(
             "dengine.embedded.directory=" + files.resolve("property"),
+            "dengine.embedded.address=127.0.0.1:0",
+            "dengine.embedded.cluster.serve-clients=true",
             "dengine.embedded.limits.max-txn-ops=13")
         .run(
             context -> {
@@ -154,8 +156,12 @@ class VariablesTest {
     with(Map.of())
         .withPropertyValues(property)
         .run(context -> context.getBean(Client.class).put("earlier", "release"));
-    application.run(
-        context -> assertThat(context).getFailure().hasStackTraceContaining("has data there and"));
+    application
+        .withPropertyValues(
+            "dengine.embedded.address=127.0.0.1:0", "dengine.embedded.cluster.serve-clients=true")
+        .run(
+            context ->
+                assertThat(context).getFailure().hasStackTraceContaining("has data there and"));
 
     Files.move(files.resolve("variable"), files.resolve("aside"));
     application.run(
@@ -240,7 +246,7 @@ class VariablesTest {
     return Files.writeString(files.resolve("dengine.toml"), text);
   }
 
-  private static ApplicationContextRunner with(Map<String, String> variables) {
+  static ApplicationContextRunner with(Map<String, String> variables) {
     var source = new SystemEnvironmentPropertySource("systemEnvironment", Map.copyOf(variables));
     return new ApplicationContextRunner()
         .withConfiguration(
