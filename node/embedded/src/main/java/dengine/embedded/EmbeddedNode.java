@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jetbrains.annotations.ApiStatus;
 
 /// The base class of [EmbeddedEngine] and [Replica]: a Raft node that runs inside an application.
 /// Thread-safe.
@@ -100,6 +101,16 @@ public abstract class EmbeddedNode implements AutoCloseable {
   /// set: the configured host with the actual port.
   public Optional<String> httpAddress() {
     return host.operations().http().map(HttpEndpoints::address);
+  }
+
+  /// Whether this node serves remote clients or runs a service. Internal: for the Spring Boot
+  /// starter.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"InvalidBlockTag", "exports"})
+  public boolean hasRemoteClientsOrServices() {
+    return host.operations().servesClients() || !remoteCallers().isEmpty();
   }
 
   /// Adds the application's state to the HTTP probes. Until this call, they report only the node's

@@ -237,6 +237,9 @@ final class Rules {
         .resideOutsideOfPackages(Module.packages(root, Module.CLI, Module.BENCH, Module.EXAMPLES))
         .and()
         .haveSimpleNameNotEndingWith("Main")
+        .and()
+        // It only sets the exit code of a JVM that is about to end.
+        .doNotHaveFullyQualifiedName(root + ".spring.FailureExit")
         .should()
         .callMethod(System.class, "exit", int.class)
         .orShould()
