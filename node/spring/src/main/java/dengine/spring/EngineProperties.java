@@ -21,6 +21,7 @@ import dengine.server.config.ConfigException;
 import dengine.tls.TlsFileException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
@@ -49,7 +50,7 @@ final class EngineProperties {
   }
 
   EmbeddedEngine startEngine(List<Service<?, ?>> services) {
-    NodeSettings settings = new NodeSettings(all, environment, directory.path(), false);
+    NodeSettings settings = settings(false, !services.isEmpty());
     var builder =
         EmbeddedEngine.builder(settings.config())
             .customize(settings::adjust)
@@ -61,7 +62,7 @@ final class EngineProperties {
   }
 
   <C, R> Replica<?, C, R> startReplica(SimpleStateMachine<C, R> machine) {
-    NodeSettings settings = new NodeSettings(all, environment, directory.path(), true);
+    NodeSettings settings = settings(true, false);
     var builder =
         Replica.builder(settings.config(), () -> machine)
             .customize(settings::adjust)
@@ -72,7 +73,7 @@ final class EngineProperties {
   }
 
   <S, E> ServiceReplica<S, E> startService(Service<S, E> service) {
-    NodeSettings settings = new NodeSettings(all, environment, directory.path(), true);
+    NodeSettings settings = settings(true, true);
     var builder =
         ServiceReplica.builder(settings.config(), service)
             .customize(settings::adjust)
@@ -80,6 +81,15 @@ final class EngineProperties {
             .addProbe(probe)
             .memory(memory());
     return start(settings, builder::start);
+  }
+
+  private NodeSettings settings(boolean forReplica, boolean hasService) {
+    NodeVariables variables = NodeVariables.of(all.embedded(), environment);
+    Function<NodeVariables, NodeSettings> reader =
+        used -> new NodeSettings(all, environment, used, directory.path(), forReplica);
+    return hasService
+        ? reader.apply(variables)
+        : new SettingsChoice(variables, reader, this::customize).choose();
   }
 
   private EngineConfig customize(EngineConfig config) {

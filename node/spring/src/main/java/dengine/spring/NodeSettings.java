@@ -6,6 +6,7 @@ import static dengine.spring.SettingProperties.property;
 
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
+import dengine.kv.VersionHistory;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ConfigProblem;
 import dengine.server.config.Origin;
@@ -38,13 +39,13 @@ import org.springframework.core.env.Environment;
 /// settings are built twice.
 final class NodeSettings {
 
+  static final String NODE_ID = "cluster.node_id";
   static final String DIRECTORY = "cluster.db_root_dir";
   static final String LISTEN_ADDRESS = "cluster.listen_address";
   static final String PATTERN = "cluster.member_pattern";
   static final String JOIN = "cluster.join";
   private static final String HTTP_ADDRESS = "monitoring.http_address";
 
-  private static final String NODE_ID = "cluster.node_id";
   private static final String MEMBERS = "cluster.initial_cluster";
   private static final String TLS = "security.tls.";
   private static final String ANY_PORT = "127.0.0.1:0";
@@ -87,12 +88,10 @@ final class NodeSettings {
   NodeSettings(
       DEngineProperties all,
       Environment environment,
+      NodeVariables outside,
       @Nullable Path directory,
       boolean forReplica) {
     this.embedded = all.embedded();
-    NodeVariables outside =
-        new NodeVariables(
-            embedded.temporary() ? new Variables(Map.of()) : Variables.of(environment));
     String named = embedded.configFile();
     this.file = named == null ? outside.file().orElse(null) : new NamedFile(CONFIG_FILE, named);
     if (file == null) {
@@ -128,6 +127,14 @@ final class NodeSettings {
 
   ServerConfig config() {
     return config;
+  }
+
+  boolean hasNodeId() {
+    return !isDefault(config, NODE_ID);
+  }
+
+  void keepHistory(VersionHistory.Bounds bounds) {
+    adjustments.add(typed -> typed.withHistory(bounds));
   }
 
   /// Completes the typed options that follow from [#config].
@@ -453,7 +460,7 @@ final class NodeSettings {
     }
   }
 
-  private static boolean isDefault(ServerConfig config, String key) {
+  static boolean isDefault(ServerConfig config, String key) {
     return originOf(config, key) instanceof Origin.BuiltIn;
   }
 

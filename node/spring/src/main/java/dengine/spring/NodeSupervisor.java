@@ -47,6 +47,7 @@ final class NodeSupervisor implements DestructionAwareBeanPostProcessor, Priorit
         Thread thread = new Thread(() -> supervise(node, released), "dengine-keep-alive");
         thread.setDaemon(!keepsJvmAlive(node));
         thread.start();
+        guardExit(node, thread, released);
       }
     }
     return bean;
@@ -83,8 +84,8 @@ final class NodeSupervisor implements DestructionAwareBeanPostProcessor, Priorit
         .noneMatch(node -> node.lifecycle().state().phase() == NodeState.Phase.STOPPED);
   }
 
-  /// Only a node that other processes can depend on does, so that a command-line application with a
-  /// private node still ends with its runner.
+  /// Only a node that other processes can depend on does, so that a batch job with a private node
+  /// still ends with its runner.
   private boolean keepsJvmAlive(EmbeddedNode node) {
     EngineConfig config = node.config();
     boolean reachable =
@@ -92,9 +93,40 @@ final class NodeSupervisor implements DestructionAwareBeanPostProcessor, Priorit
             || config.members().size() > 1
             || node.httpAddress().isPresent();
     return reachable
+        && !PrivateNode.is(node)
         && Binder.get(context.getEnvironment())
             .bind("spring.main.keep-alive", Boolean.class)
             .orElse(true);
+  }
+
+  /// Looks at the node again when the thread that has started it ends, usually with `main`. By then
+  /// it may have failed, or peers may have joined it.
+  private void guardExit(EmbeddedNode node, Thread supervisor, CompletableFuture<Void> released) {
+    Thread starter = Thread.currentThread();
+    Runnable guard =
+        () -> {
+          try {
+            if (!starter.isDaemon()) {
+              starter.join();
+            }
+            if (keepsJvmAlive(node) || hasFailed(node)) {
+              supervisor.join();
+            }
+            if (hasFailed(node) && !released.isDone()) {
+              FailureExit.afterOtherThreads();
+            }
+          } catch (InterruptedException closedByTheApplication) {
+            Thread.currentThread().interrupt();
+          }
+        };
+    Thread thread = new Thread(guard, FailureExit.THREAD);
+    thread.setDaemon(false);
+    thread.start();
+    var unused = released.thenRun(thread::interrupt);
+  }
+
+  private static boolean hasFailed(EmbeddedNode node) {
+    return node.node().condition().cause().isPresent();
   }
 
   private void supervise(EmbeddedNode node, CompletableFuture<Void> released) {

@@ -3,7 +3,9 @@ package dengine.spring;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dengine.api.Client;
+import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
+import dengine.server.config.ServerConfigBuilder;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,15 +17,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /// The environment variables that configure a node, as they do for a server.
 record NodeVariables(Variables variables) {
+
+  static final NodeVariables NONE = new NodeVariables(new Variables(Map.of()));
 
   private static final System.Logger LOG = System.getLogger(NodeSettings.class.getName());
 
@@ -33,8 +39,53 @@ record NodeVariables(Variables variables) {
   private static final List<String> DIRECTORY =
       List.of("DENGINE__CLUSTER__DB_ROOT_DIR", "RAFT__CLUSTER__DB_ROOT_DIR");
 
+  /// The variables of the section `cluster`, misspelled ones too, except for those that cannot give
+  /// a node peers, remote clients or a directory.
+  private static final Pattern PLACEMENT =
+      Pattern.compile(
+          "(DENGINE|RAFT)__CLUSTER_(?!_(NODE_ID|CLUSTER_ID|LISTEN_ADDRESS|PRIORITY|ZONE|AUTO_)).*");
+
   /// A configuration file, and the property or variable that names it.
   record NamedFile(String namedBy, String path) {}
+
+  /// Those that the properties leave in effect.
+  static NodeVariables of(DEngineProperties.Embedded embedded, Environment environment) {
+    if (embedded.temporary()) {
+      return NONE;
+    }
+    Map<String, String> all = new HashMap<>(Variables.of(environment).all());
+    if (embedded.configFile() != null) {
+      all.keySet().removeAll(List.of("DENGINE_CONFIG", "CONFIG_PATH"));
+    }
+    return new NodeVariables(new Variables(all));
+  }
+
+  /// The names of those that set something, sorted.
+  List<String> names() {
+    return Stream.concat(file().map(NamedFile::namedBy).stream(), settings(true).keySet().stream())
+        .sorted()
+        .toList();
+  }
+
+  /// Whether they could give a node peers, remote clients or a directory once they are corrected.
+  boolean mayPlaceNode() {
+    return file().isPresent() || names().stream().anyMatch(PLACEMENT.asMatchPredicate());
+  }
+
+  /// The data directory of a server with these variables, if they are valid and set one.
+  Optional<Path> namedDirectory() {
+    Map<String, String> settings = settings(true);
+    variables.get("HOSTNAME").ifPresent(name -> settings.put("HOSTNAME", name));
+    try {
+      ServerConfigBuilder builder = ServerConfig.builder().environment(settings);
+      file().ifPresent(named -> builder.file(Path.of(named.path())));
+      return Optional.of(builder.build())
+          .filter(server -> !NodeSettings.isDefault(server, NodeSettings.DIRECTORY))
+          .map(ServerConfig::dataDir);
+    } catch (ConfigException | InvalidPathException invalid) {
+      return Optional.empty();
+    }
+  }
 
   /// Other software uses `CONFIG_PATH` too, so it counts only if its file has a node's settings.
   Optional<NamedFile> file() {

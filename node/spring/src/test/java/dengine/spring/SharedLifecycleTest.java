@@ -88,6 +88,27 @@ class SharedLifecycleTest {
     }
   }
 
+  /// Its node fails, but neither `main` nor its worker throws.
+  static class FailingJob {
+    public static void main(String[] arguments) {
+      ApplicationContextInitializer<GenericApplicationContext> machine =
+          context -> context.registerBean(FailingCounter.class);
+      var context =
+          new SpringApplicationBuilder(Application.class).initializers(machine).run(arguments);
+      @SuppressWarnings("unchecked")
+      Replica<?, ReplicaTest.Add, Long> replica = context.getBean(Replica.class);
+      var unused = replica.submitAsync(new ReplicaTest.Add(1));
+      replica.terminated().exceptionally(failure -> null).join();
+      Thread main = Thread.currentThread();
+      Runnable work =
+          () -> {
+            await().during(Duration.ofMillis(300)).until(() -> !main.isAlive());
+            System.out.println("the worker has finished");
+          };
+      new Thread(work).start();
+    }
+  }
+
   static class Child {}
 
   static class FailingCounter extends ReplicaTest.Counter {
@@ -263,8 +284,7 @@ class SharedLifecycleTest {
   }
 
   @Test
-  void anErrorThatStopsTheNodeBreaksTheApplicationAndLetsTheJvmExit() {
-    Set<Thread> before = keepAliveThreads();
+  void anErrorThatStopsTheNodeBreaksTheApplication() {
     runner()
         .withConfiguration(AutoConfigurations.of(ReplicaAutoConfiguration.class))
         .withBean(FailingCounter.class)
@@ -276,9 +296,8 @@ class SharedLifecycleTest {
 
               var unused = replica.submitAsync(new ReplicaTest.Add(1));
 
-              await().until(() -> before.containsAll(keepAliveThreads()));
-              assertThat(context.getBean(ApplicationAvailability.class).getLivenessState())
-                  .isEqualTo(LivenessState.BROKEN);
+              ApplicationAvailability availability = context.getBean(ApplicationAvailability.class);
+              await().until(() -> availability.getLivenessState() == LivenessState.BROKEN);
               assertThat(get("/livez")).startsWith("503 stopped");
             });
   }
@@ -305,18 +324,21 @@ class SharedLifecycleTest {
 
   @ParameterizedTest
   @CsvSource({
-    "dengine.embedded.address=127.0.0.1:0, unused=1, 1",
-    "dengine.embedded.monitoring.http-address=127.0.0.1:0, unused=1, 1",
-    "dengine.embedded.address=127.0.0.1:0, spring.main.keep-alive=false, 0",
-    "dengine.embedded.address=127.0.0.1:0, dengine.embedded.temporary=true, 0",
-    "unused=1, unused=1, 0"
+    "address=127.0.0.1:0, cluster.serve-clients=true, '', 1",
+    "address=127.0.0.1:0, cluster.serve-clients=true, false, 0",
+    "address=127.0.0.1:0, zone=a, '', 0",
+    "monitoring.http-address=127.0.0.1:0, zone=a, '', 0",
+    "address=127.0.0.1:0, temporary=true, '', 0",
+    "zone=a, priority=1, '', 0"
   })
-  void onlyANodeWithAPortKeepsTheJvmAlive(String first, String second, int threads) {
+  void aPrivateNodeDoesNotKeepTheJvmAlive(
+      String first, String second, String keepAlive, int threads) {
     Set<Thread> before = keepAliveThreads();
 
     new ApplicationContextRunner()
         .withUserConfiguration(Application.class)
-        .withPropertyValues(NODE + "directory=" + data, first, second)
+        .withPropertyValues(NODE + "directory=" + data, NODE + first, NODE + second)
+        .withPropertyValues("spring.main.keep-alive=" + keepAlive)
         .run(
             context -> {
               assertThat(context).hasNotFailed();
@@ -333,6 +355,7 @@ class SharedLifecycleTest {
     Set<Thread> before = keepAliveThreads();
 
     runner()
+        .withPropertyValues(NODE + "address=127.0.0.1:0", NODE + "cluster.serve-clients=true")
         .withBean(
             Integer.class,
             () -> Integer.valueOf("bad release"),
@@ -349,6 +372,8 @@ class SharedLifecycleTest {
         Launcher.java(
                 Application.class,
                 "--" + NODE + "directory=" + data,
+                "--" + NODE + "address=127.0.0.1:0",
+                "--" + NODE + "cluster.serve-clients=true",
                 "--" + NODE + "monitoring.http-address=" + http)
             .start()) {
       process.awaitLine("main has returned");
@@ -356,8 +381,48 @@ class SharedLifecycleTest {
 
       process.send("stop the node");
 
-      assertThat(process.exitsWithin(Duration.ofMinutes(1))).isTrue();
+      assertThat(process.awaitExit()).isZero();
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void theProcessOfAFailedNodeExitsWithAnErrorOnceItsOtherThreadsHaveEnded() {
+    try (ChildProcess process =
+        Launcher.java(FailingJob.class, "--" + NODE + "directory=" + data).start()) {
+      process.awaitLine("the worker has finished");
+
+      assertThat(process.awaitExit()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void aServiceKeepsTheJvmAlive() {
+    Set<Thread> before = keepAliveThreads();
+
+    runner()
+        .withConfiguration(AutoConfigurations.of(ReplicaAutoConfiguration.class))
+        .withBean(Service.class, () -> new ServiceTest.Application().counter())
+        .run(context -> assertThat(before.containsAll(keepAliveThreads())).isFalse());
+  }
+
+  @Test
+  @Tag("slow")
+  void aNodeThatAPeerHasJoinedKeepsTheJvmAlive() {
+    String address = TestPorts.address();
+    var founder = runner().withPropertyValues(NODE + "address=" + address);
+    var joiner =
+        runner()
+            .withPropertyValues(
+                NODE + "directory=" + data.resolve("joiner"),
+                NODE + "monitoring.http-address=",
+                NODE + "node-id=2",
+                NODE + "address=" + TestPorts.address(),
+                NODE + "join=" + address);
+    founder.run(first -> joiner.run(second -> assertThat(second).hasNotFailed()));
+    Set<Thread> before = keepAliveThreads();
+
+    founder.run(context -> assertThat(before.containsAll(keepAliveThreads())).isFalse());
   }
 
   private static Set<Thread> keepAliveThreads() {

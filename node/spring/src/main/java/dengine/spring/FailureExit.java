@@ -1,0 +1,37 @@
+package dengine.spring;
+
+import java.util.Optional;
+
+/// Gives a JVM the exit code 1 if it ends only because nothing is left to run after its node has
+/// failed. It would otherwise report success, and a supervisor would not restart it.
+///
+/// It never ends a JVM that another thread keeps alive, such as a web server's.
+final class FailureExit {
+
+  /// The name of the threads that call this, which must not wait for each other.
+  static final String THREAD = "dengine-exit";
+
+  /// The launcher's thread that waits for all others once `main` has returned.
+  private static final String LAUNCHER = "DestroyJavaVM";
+
+  private FailureExit() {}
+
+  /// @throws InterruptedException to leave the exit to the application
+  @SuppressWarnings("SystemExitOutsideMain")
+  static void afterOtherThreads() throws InterruptedException {
+    for (Optional<Thread> other = other(); other.isPresent(); other = other()) {
+      other.get().join();
+    }
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    System.exit(1);
+  }
+
+  private static Optional<Thread> other() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.isAlive() && !thread.isDaemon())
+        .filter(thread -> !thread.getName().equals(THREAD) && !thread.getName().equals(LAUNCHER))
+        .findAny();
+  }
+}

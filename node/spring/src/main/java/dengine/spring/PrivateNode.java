@@ -1,0 +1,34 @@
+package dengine.spring;
+
+import dengine.embedded.EmbeddedNode;
+import dengine.embedded.EngineConfig;
+import dengine.server.config.ServerConfig;
+
+/// A node is private if it has no peers, no remote clients and no service, so that only its own
+/// application depends on it. An address or an HTTP port does not change that.
+///
+/// A private node does not keep the JVM alive, and ignores the variables of a server.
+final class PrivateNode {
+
+  private PrivateNode() {}
+
+  /// For a running node, which other members may have joined.
+  static boolean is(EmbeddedNode node) {
+    return !hasPeers(node.config())
+        && node.node().membership().membership().members().size() <= 1
+        && !node.hasRemoteClientsOrServices();
+  }
+
+  /// For the settings of a node without a service.
+  static boolean is(ServerConfig settings, EngineConfig config) {
+    return !hasPeers(settings, config) && !settings.serveClients().orElse(false);
+  }
+
+  static boolean hasPeers(ServerConfig settings, EngineConfig config) {
+    return hasPeers(config) || settings.memberPattern().isPresent();
+  }
+
+  private static boolean hasPeers(EngineConfig config) {
+    return config.members().size() > 1 || config.join() != null;
+  }
+}
