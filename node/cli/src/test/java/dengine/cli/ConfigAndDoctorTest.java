@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.cli.context.NodeReport;
 import dengine.net.Address;
+import dengine.server.config.ServerConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -167,8 +170,7 @@ final class ConfigAndDoctorTest {
     }
   }
 
-  @Test
-  void doctorSaysHowFullTheNodeIsThatRunsHere() {
+  private void runningNode(String... configWarnings) {
     NodeReport.Details details =
         new NodeReport.Details(
             1,
@@ -182,7 +184,7 @@ final class ConfigAndDoctorTest {
             List.of(),
             Optional.empty(),
             "",
-            List.of(),
+            List.of(configWarnings),
             Optional.empty(),
             List.of());
     shell.reports.add(
@@ -199,6 +201,11 @@ final class ConfigAndDoctorTest {
             NodeReport.Standing.MEMBER,
             List.of(),
             Optional.of(details)));
+  }
+
+  @Test
+  void doctorSaysHowFullTheNodeIsThatRunsHere() {
+    runningNode();
 
     shell.run("doctor", "--dir", directory.toString());
 
@@ -240,5 +247,61 @@ final class ConfigAndDoctorTest {
     assertThat(shell.run("doctor", "--dir", "/proc/nowhere", "-o", "json")).isEqualTo(1);
 
     assertThat(shell.out).contains("\"verdict\":\"failure\"");
+  }
+
+  private int doctor(Path data, String... options) {
+    List<String> words = new ArrayList<>(List.of("doctor", "-d", data.toString()));
+    words.addAll(List.of("--listen", "127.0.0.1:0"));
+    words.addAll(List.of(options));
+    return shell.run(words.toArray(String[]::new));
+  }
+
+  @Test
+  void doctorWarnsAboutAMissingDirectoryButNotAboutAnEmptyOne() throws IOException {
+    Path data = directory.resolve("volume").resolve("data");
+
+    assertThat(doctor(data)).isZero();
+    assertThat(shell.out).containsPattern("folder +warning +" + data + " does not exist");
+
+    Path link = Files.createSymbolicLink(directory.resolve("link"), Files.createDirectories(data));
+    assertThat(doctor(link)).isZero();
+    assertThat(shell.out).doesNotContain("folder");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"file", "file/data", "link", "link/data"})
+  void doctorFailsIfTheDirectoryCannotBeCreated(String path) throws IOException {
+    Files.createFile(directory.resolve("file"));
+    Files.createSymbolicLink(directory.resolve("link"), directory.resolve("unmounted"));
+
+    assertThat(doctor(directory.resolve(path))).isEqualTo(1);
+
+    assertThat(shell.out)
+        .containsPattern("folder +failure +.*" + path.substring(0, 4) + " is not a directory");
+  }
+
+  @Test
+  void doctorShowsAWarningOnceHoweverTheNodeSpellsItsFileAndValue() throws IOException {
+    Path empty = Files.createFile(directory.resolve("empty.toml"));
+    Path file = Files.writeString(directory.resolve("d.toml"), "backup.retain = 3");
+    runningNode(
+        Stream.of(empty, file)
+            .map(it -> ServerConfig.builder().file(directory.resolve("./" + it.getFileName())))
+            .flatMap(config -> config.build().warnings().stream())
+            .toArray(String[]::new));
+
+    doctor(
+        directory,
+        "-c",
+        empty.toString(),
+        "--set",
+        "backup.retain=3",
+        "--set",
+        "cluster.first_ordinal=7");
+
+    assertThat(shell.out)
+        .containsOnlyOnce("the configuration file is empty")
+        .containsOnlyOnce("no backups are taken without backup.directory")
+        .containsOnlyOnce("has no effect without cluster.member_pattern");
   }
 }

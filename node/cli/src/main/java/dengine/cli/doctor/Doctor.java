@@ -8,12 +8,12 @@ import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 
 /// Checks everything on this machine that a node depends on.
 public final class Doctor {
@@ -43,16 +43,7 @@ public final class Doctor {
   public List<Finding> examine() {
     List<Finding> findings = new ArrayList<>();
     findings.add(java());
-    Optional<Path> existing = existingDirectory();
-    if (existing.isPresent() && Files.isWritable(existing.get())) {
-      findings.add(disk(existing.get()));
-      findings.add(space(existing.get()));
-    } else {
-      findings.add(
-          Finding.failure(
-              "folder",
-              directory.toAbsolutePath() + " cannot be written: check the owner and permissions"));
-    }
+    findings.addAll(storage());
     findings.add(monotonicClock());
     findings.add(clockSource());
     findings.add(port());
@@ -61,13 +52,37 @@ public final class Doctor {
     return findings;
   }
 
-  // The directory itself or, before the node's first start, the one in which it will be created.
-  private Optional<Path> existingDirectory() {
-    Path candidate = directory.toAbsolutePath();
-    while (candidate != null && !Files.isDirectory(candidate)) {
-      candidate = candidate.getParent();
+  private List<Finding> storage() {
+    Path wanted = directory.toAbsolutePath();
+    Path existing = nearestExisting(wanted);
+    if (!Files.isDirectory(existing)) {
+      String problem = " is not a directory, but a file or a link to nothing: check the path";
+      return List.of(Finding.failure("folder", existing + problem + " and its volume"));
     }
-    return Optional.ofNullable(candidate);
+    if (!Files.isWritable(existing)) {
+      String problem = " cannot be written: check the owner and permissions";
+      return List.of(Finding.failure("folder", wanted + problem));
+    }
+    List<Finding> findings = new ArrayList<>();
+    if (!existing.equals(wanted)) {
+      // Not a failure, because a node creates its directory at its first start.
+      findings.add(
+          Finding.warning(
+              "folder",
+              wanted
+                  + " does not exist, so a node would start without data. Unless the node is new,"
+                  + " check the path (--dir) and that its volume is mounted"));
+    }
+    findings.add(disk(existing));
+    findings.add(space(existing));
+    return findings;
+  }
+
+  private static Path nearestExisting(Path path) {
+    Path parent = path.getParent();
+    return parent == null || Files.exists(path, LinkOption.NOFOLLOW_LINKS)
+        ? path
+        : nearestExisting(parent);
   }
 
   private static Finding java() {
