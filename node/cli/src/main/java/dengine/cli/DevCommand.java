@@ -97,10 +97,13 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
               + " Other commands find them automatically.")
   boolean tls;
 
+  /// The main class of the nodes' processes, which a test may replace.
+  Class<?> nodeMain = Main.class;
+
   private volatile boolean ending;
 
-  /// A node whose port another process took after it had been chosen.
-  private final CompletableFuture<DevNode> displaced = new CompletableFuture<>();
+  /// Completes when another process has taken a port after it was chosen for a node.
+  private final CompletableFuture<@Nullable Void> portLost = new CompletableFuture<>();
 
   @Override
   public Integer call() throws IOException {
@@ -117,7 +120,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
             members.stream().map(DevNode::address).toList(),
             home.path());
     DevCluster cluster = DevCluster.start(members, nodeCommand(), this::nodeExited);
-    var _ = displaced.thenRun(cluster::close);
+    var _ = portLost.thenRun(cluster::close);
     SignalHandling ended = SignalHandling.onSignal(() -> stop(cluster, endpoints, home));
     try {
       String serving = awaitLeader(cluster, endpoints, members);
@@ -167,7 +170,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
   }
 
   private NodeCommand nodeCommand() {
-    return new NodeCommand(Main.class.getName(), withSettings(ServerCommand.STOP_WITH_PARENT));
+    return new NodeCommand(nodeMain.getName(), withSettings(ServerCommand.STOP_WITH_PARENT));
   }
 
   private List<String> withSettings(String... first) {
@@ -183,7 +186,7 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
         context.connector().secured(new SecurityOptions.Security(endpoints.tls(), ""));
     try (Client client = connector.connect(endpoints.endpoints(), ATTEMPT)) {
       while (System.nanoTime() < deadline && cluster.isAlive()) {
-        Optional<String> serving = serving(client);
+        Optional<String> serving = cluster.hasSettled() ? serving(client) : Optional.empty();
         requireOwnPorts(cluster);
         if (serving.isPresent()) {
           return serving.get();
@@ -289,12 +292,12 @@ final class DevCommand extends CliCommand implements Callable<Integer> {
   }
 
   private void nodeExited(DevNode node, int exitCode) {
-    if (ending || displaced.isDone()) {
+    if (ending || portLost.isDone()) {
       return;
     }
     if (exitCode == ExitCode.ADDRESS_TAKEN) {
       // Two clusters that start at the same moment choose the same ports, and would merge.
-      displaced.complete(node);
+      portLost.complete(null);
       return;
     }
     context.report(

@@ -3,17 +3,21 @@ package dengine.cli;
 import dengine.cli.context.CliCommand;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.SignalHandling;
+import dengine.cli.dev.NodeCommand;
 import dengine.cli.etcd.EtcdFlags;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.Security;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -48,6 +52,13 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
   boolean stopWhenReady;
 
   @Option(
+      names = NodeCommand.STARTED_FILE,
+      hidden = true,
+      paramLabel = "FILE",
+      description = "Create this file once the node has its ports and has started.")
+  @Nullable Path startedFile;
+
+  @Option(
       names = "--log-level",
       paramLabel = "LEVEL",
       description = "Lowest level to log: debug, info, warn or error. Default: info.")
@@ -62,7 +73,7 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException {
     ServerConfig config = options.load(context.environment());
     Logging.level(logLevel.name());
     System.Logger log = System.getLogger(ServerCommand.class.getName());
@@ -75,6 +86,9 @@ final class ServerCommand extends CliCommand implements Callable<Integer> {
     SignalHandling signals = SignalHandling.onSignal(() -> closeOnceStarted(started));
     try (StandaloneEngine server = StandaloneEngine.start(config)) {
       started.complete(server);
+      if (startedFile != null) {
+        Files.write(startedFile, new byte[0]);
+      }
       if (stopWithParent) {
         Thread.ofPlatform().daemon().name("dengine-parent-watch").start(this::watchParent);
       }

@@ -51,7 +51,7 @@ final class TrainCommand extends CliCommand implements Callable<Integer> {
   public Integer call() {
     Logging.level("INFO");
     try {
-      DevFolder home = DevFolder.withoutDefaultPorts(Files.createTempDirectory("dengine-train-"));
+      DevFolder home = home(Files.createTempDirectory("dengine-train-"));
       try {
         train(home);
       } finally {
@@ -61,6 +61,11 @@ final class TrainCommand extends CliCommand implements Callable<Integer> {
       context.report("the training run failed: " + failure);
     }
     return ExitCode.OK;
+  }
+
+  /// On the default ports, the nodes could form one cluster with those of a `dengine dev`.
+  static DevFolder home(Path directory) {
+    return DevFolder.withoutDefaultPorts(directory);
   }
 
   private void train(DevFolder home) throws IOException {

@@ -133,22 +133,15 @@ final class DevTest {
     assertThat(first.logFile()).doesNotExist();
   }
 
+  /// This code tells `dev` to stop the other nodes, see [DevPortsTest].
   @Test
   @Tag("slow")
-  void allNodesStopIfOneLosesItsPortWhileItStarts() throws Exception {
-    Path kept = scratch.resolve("kept");
-    DevNode last = DevFolder.withoutDefaultPorts(kept).prepare(3).getLast();
-
-    try (ChildProcess dev = CommandProcess.start(scratch, "dev", "-d", kept.toString())) {
-      // The log is created before the node's JVM starts.
-      await()
-          .atMost(2, TimeUnit.MINUTES)
-          .pollInterval(5, TimeUnit.MILLISECONDS)
-          .until(() -> Files.exists(last.logFile()));
-      try (var _ = new ServerSocket(last.port(), 1, InetAddress.getLoopbackAddress())) {
-        assertThat(dev.awaitLine("node 3")).contains("all nodes stop");
-        assertThat(dev.awaitExit()).isEqualTo(ExitCode.NODE_STOPPED);
-      }
+  void aServerWhosePortIsTakenExitsWithItsOwnCode() throws Exception {
+    String[] command = {"server", "--dir", scratch.resolve("data").toString(), "--listen"};
+    try (ServerSocket taken = silentPort();
+        ChildProcess server =
+            CommandProcess.start(scratch, with(command, "127.0.0.1:" + taken.getLocalPort()))) {
+      assertThat(server.awaitExit()).isEqualTo(ExitCode.ADDRESS_TAKEN);
     }
   }
 

@@ -77,6 +77,13 @@ public final class DevCluster implements AutoCloseable {
     return processes.values().stream().anyMatch(Process::isAlive);
   }
 
+  /// Whether each node has started or exited. Until then, a response from a node's address may
+  /// come from another process that has taken its port.
+  public boolean hasSettled() {
+    return processes.entrySet().stream()
+        .allMatch(node -> Files.exists(node.getKey().startedFile()) || !node.getValue().isAlive());
+  }
+
   /// A node that has exited with this code, even if the callback has not been called yet.
   public Optional<DevNode> exitedWith(int exitCode) {
     return processes.entrySet().stream()

@@ -31,6 +31,11 @@ public record DevNode(int id, int port, int httpPort, Path folder) {
     return folder.resolve("node.log");
   }
 
+  /// The file that the node's process creates when it has started.
+  Path startedFile() {
+    return folder.resolve(".started");
+  }
+
   Path data() {
     return folder.resolve("data");
   }

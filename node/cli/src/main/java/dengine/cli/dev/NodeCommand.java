@@ -3,6 +3,7 @@ package dengine.cli.dev;
 import java.io.File;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,6 +15,9 @@ import java.util.Map;
 /// @param mainClass the main class of the command
 /// @param arguments further arguments after `--config FILE`
 public record NodeCommand(String mainClass, List<String> arguments) {
+
+  /// The server's option that names a file to create when the node has started.
+  public static final String STARTED_FILE = "--started-file";
 
   /// Flags that only one process can have, such as the port of a debugger.
   private static final List<String> NOT_INHERITED =
@@ -30,6 +34,8 @@ public record NodeCommand(String mainClass, List<String> arguments) {
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass));
     command.addAll(List.of("server", "--config", node.configFile().toString()));
     command.addAll(arguments);
+    command.addAll(List.of(STARTED_FILE, node.startedFile().toString()));
+    Files.deleteIfExists(node.startedFile());
     ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().keySet().removeIf(NodeCommand::isOfOneNode);
     File log = node.logFile().toFile();

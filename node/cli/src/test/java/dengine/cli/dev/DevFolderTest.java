@@ -64,13 +64,6 @@ final class DevFolderTest {
   }
 
   @Test
-  void theClusterOfABuildAvoidsThePortsThatCommandsUse() throws IOException {
-    assertThat(DevFolder.withoutDefaultPorts(scratch).prepare(3))
-        .extracting(DevNode::port)
-        .doesNotContain(9081, 9082, 9083);
-  }
-
-  @Test
   void nodesListenWhereTheManualSaysIfThesePortsAreFree() throws IOException {
     List<DevNode> nodes = new DevFolder(scratch.resolve("cluster")).prepare(3);
 
