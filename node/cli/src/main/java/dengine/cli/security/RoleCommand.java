@@ -88,8 +88,10 @@ public final class RoleCommand extends CliCommand {
       permissions.add(range(ranges.get(i), ranges.get(i + 1), ranges.get(i + 2)));
     }
     Role role = new Role(name, permissions);
-    return cluster.changeAuth(
-        context, auth -> auth.putRole(role), "role " + name + " permits: " + permissions(role));
+    String done = "role " + name + " permits: " + permissions(role);
+    int code = cluster.changeAuth(context, auth -> auth.putRole(role), done);
+    ServiceNames.warnOfUnknown(context, cluster, permissions);
+    return code;
   }
 
   /// @param keys null if the option was not given

@@ -141,4 +141,23 @@ final class ServiceAccessTest {
           .contains(user);
     }
   }
+
+  @Test
+  void aRoleForAServiceThatDoesNotRunIsStoredWithAWarning() {
+    assertThat(putRole("dengine:service/shpo/commands/Order")).contains("shpo", "[shop]");
+    assertThat(putRole("dengine:service/shop")).contains("[shop]");
+    for (String key : List.of(SHOP + "events", SHOP + "*", "dengine:service/*", "*", "/app/*")) {
+      assertThat(putRole(key)).as(key).isEmpty();
+    }
+  }
+
+  /// Returns the warnings.
+  private String putRole(String key) {
+    String password = directory.resolve("password").toString();
+    assertThat(
+            nodes.output(
+                "role", "put", "new", "--read", key, "--user", "root", "--password-file", password))
+        .contains("role new permits");
+    return nodes.shell.err;
+  }
 }
