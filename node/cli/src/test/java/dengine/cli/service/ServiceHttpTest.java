@@ -154,6 +154,28 @@ final class ServiceHttpTest {
   }
 
   @Test
+  void theConsoleTakesAMissingBoundOfEventsAsZeroAndRejectsAMalformedOne() {
+    String events = "/ui/events?service=shop";
+    try (var nodes = new ShopNodes(directory, 1)) {
+      nodes.call(1, "commands/Order", TEA);
+      nodes.call(1, "commands/Order", TEA.replace("tea", "milk"));
+
+      assertThat(nodes.call(1, events + "&first=2&last=2", null))
+          .contains("milk")
+          .doesNotContain("tea");
+      assertThat(nodes.call(1, events + "&last=2", null)).contains("tea", "milk");
+      for (String bounds : List.of("", "&first=1")) {
+        assertThat(nodes.call(1, events + bounds, null)).startsWith("200").doesNotContain("tea");
+      }
+      for (String bound : List.of("first=x", "first=-1", "last=1.5", "last=" + "9".repeat(20))) {
+        assertThat(nodes.call(1, events + "&" + bound, null))
+            .startsWith("400")
+            .contains(bound.substring(0, 4), "a non-negative number");
+      }
+    }
+  }
+
+  @Test
   void eventStreamsAreLimitedAndDoNotBlockRequests() {
     try (var nodes = new ShopNodes(directory, 1)) {
       var open = Stream.generate(() -> nodes.open(1, "events?after=0")).limit(64).toList();

@@ -182,8 +182,9 @@ final class ShopNodes implements AutoCloseable {
 
   private HttpRequest.Builder request(int node, String path, String... headers) {
     String address = engines.get(node).httpAddress().orElseThrow();
+    String absolute = path.startsWith("/") ? path : "/services/shop/" + path;
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create("http://" + address + "/services/shop/" + path))
+        HttpRequest.newBuilder(URI.create("http://" + address + absolute))
             .header("Content-Type", "application/json");
     for (int i = 0; i < headers.length; i += 2) {
       request.setHeader(headers[i], headers[i + 1]);

@@ -52,7 +52,8 @@ record ServicePages(ServiceGateway gateway) {
   /// The newest events, from the parameter `first` to `last` at most.
   JsonObject events(Visitor visitor, HttpQuery query) {
     long last = Wire.number(query, "last", 10);
-    long position = Math.max(Wire.number(query, "first", 10) - 1, last - RECENT_EVENTS);
+    long first = Math.max(1, Wire.number(query, "first", 10));
+    long position = Math.max(first - 1, last - RECENT_EVENTS);
     FetchEvents.Builder request =
         FetchEvents.newBuilder().setService(query.parameter("service")).setWaitMs(1000);
     EventPage.Builder recent = EventPage.newBuilder();
