@@ -85,6 +85,26 @@ final class UnreachableTest {
     }
   }
 
+  @Test
+  void aWatchThatTimesOutNamesTheServerThatItWaitedFor() throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      assertWatchErrorNames("127.0.0.1:" + silent.getLocalPort());
+    }
+  }
+
+  @Test
+  void aWatchThatTimesOutNamesTheServerThatFailed() throws IOException {
+    assertWatchErrorNames(TestPorts.address());
+  }
+
+  private static void assertWatchErrorNames(String address) {
+    try (GrpcClient client = GrpcClient.builder(address).deadline(DEADLINE).connect()) {
+      assertThatThrownBy(() -> client.watch("k"))
+          .isInstanceOf(ClusterUnavailableException.class)
+          .hasMessageContaining("last error: " + address + ": ");
+    }
+  }
+
   /// Repeated, because whether Netty's loop closes what is left depends on a race.
   @RepeatedTest(20)
   void clientClosedWhileAuthenticatingLeavesNoConnection() throws IOException {

@@ -92,6 +92,9 @@ final class RemoteWatch implements BufferedWatch.Source {
   private DEngineException last =
       new ClusterUnavailableException("no server was contacted before the deadline");
 
+  /// The server that [#last] is about; null if there is none.
+  private @Nullable String lastAddress;
+
   RemoteWatch(
       RemoteWatches owner,
       ClientLoop loop,
@@ -128,9 +131,18 @@ final class RemoteWatch implements BufferedWatch.Source {
                   "no server started the watch within "
                       + deadline.toMillis()
                       + " ms; last error: "
-                      + last.getMessage(),
+                      + lastError(current),
                   last));
     }
+  }
+
+  private String lastError(@Nullable WatchStream waiting) {
+    if (lastAddress != null) {
+      String pending =
+          waiting == null ? "" : "; the attempt at " + waiting.address + " was pending";
+      return lastAddress + ": " + last.getMessage() + pending;
+    }
+    return waiting == null ? String.valueOf(last.getMessage()) : waiting.address + ": no response";
   }
 
   private void attempt() {
@@ -330,6 +342,7 @@ final class RemoteWatch implements BufferedWatch.Source {
   private void retryLater(DEngineException why) {
     if (!(last instanceof RateLimitedException) || why instanceof RateLimitedException) {
       last = why; // a limit that was reached explains more than another server that is down
+      lastAddress = stream == null ? null : stream.address;
     }
     closeStream();
     retry = loop.schedule(this::attempt, RETRY.nanos(failures++, loop));
