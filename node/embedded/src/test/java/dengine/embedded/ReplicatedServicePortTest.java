@@ -297,11 +297,11 @@ final class ReplicatedServicePortTest {
   }
 
   @Test
-  void aServiceClientIsToldThatTheClusterRunsTheStore() {
+  void aServiceClientIsToldThatTheNodeRunsOnlyTheStore() {
     String address = TestPorts.address();
     try (var unused = EmbeddedEngine.builder(settings(address, true)).start();
         var client = ReplicaClient.builder(Changed.class, address).deadline(PATIENCE).connect()) {
-      assertEveryCallFails(client, "the cluster runs the key-value store, not a service");
+      assertEveryCallFails(client, "this node runs the key-value store, not a service");
     }
   }
 

@@ -102,8 +102,8 @@ record SessionCommands(ServiceOptions options, @Nullable ReplicatedServiceCalls 
     ReplicatedServiceCalls calls = service;
     if (calls == null) {
       throw new InvalidRequestException(
-          "the cluster runs the key-value store, not a service; call it with a GrpcClient, or"
-              + " deploy the service on all nodes");
+          "this node runs the key-value store, not a service; deploy the service on all nodes, or"
+              + " call the store with a GrpcClient");
     }
     if (command.hasFetchEvents()) {
       return new Started<>(
