@@ -190,9 +190,11 @@ final class ReplicaTest {
     assertThatThrownBy(() -> Replica.start(config(), () -> WordList.named("Renamed")))
         .isInstanceOf(StorageException.class)
         .hasMessageContainingAll(directory.toString(), "\"Renamed\"", "name()");
-    assertThatThrownBy(() -> EmbeddedEngine.start(directory))
+    Path relative = Path.of("").toAbsolutePath().relativize(directory);
+    assertThatThrownBy(() -> EmbeddedEngine.start(relative))
         .isInstanceOf(StorageException.class)
-        .hasMessageContaining("this node runs the key-value store");
+        .hasMessageContainingAll(
+            "the data in " + directory, "this node runs the key-value store", "delete");
 
     try (var replica = start()) {
       assertThat(replica.read(WordList::copy)).containsExactly("kept");

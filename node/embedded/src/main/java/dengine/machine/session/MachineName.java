@@ -11,6 +11,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -83,10 +84,12 @@ public final class MachineName {
         found == 0 || name.equals(STORE)
             ? ""
             : " If you renamed the class, return its old name from name().";
+    Object place = where instanceof Path directory ? directory.toAbsolutePath().normalize() : where;
     throw new StorageException.Inconsistent(
         ("the data in %s belongs to %s, but this node runs %s. Start the application that wrote"
-                + " it, or use another directory.%s Nothing was changed")
-            .formatted(where, owner, describe(name), rename));
+                + " it, or use another directory. If you no longer need the data, delete it.%s"
+                + " Nothing was changed")
+            .formatted(place, owner, describe(name), rename));
   }
 
   private static String describe(String name) {
