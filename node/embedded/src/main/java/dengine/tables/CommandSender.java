@@ -40,7 +40,7 @@ final class CommandSender {
   private static final int MAX_DOUBLINGS = 4;
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private static final class Call {
+  static final class Call {
     final long id;
     final boolean isOwn;
     final byte[] payload;
@@ -52,7 +52,10 @@ final class CommandSender {
     int uncertain;
 
     int attempts;
+
+    /// The term of the last attempt; 0 until the submitting thread has made the first.
     long term;
+
     long retryAt = Long.MAX_VALUE;
     Reply.@Nullable Rejected rejection;
 
@@ -107,8 +110,8 @@ final class CommandSender {
     return call.outcome;
   }
 
-  private synchronized Call register(
-      byte[] payload, CallerTable.@Nullable Ticket remote, long deadline) {
+  /// Adds a call, which the submitting thread then sends for the first time.
+  synchronized Call register(byte[] payload, CallerTable.@Nullable Ticket remote, long deadline) {
     if (closed) {
       throw stopped();
     }
@@ -240,7 +243,7 @@ final class CommandSender {
       for (Call call : pending.values()) {
         if (now - call.deadline >= 0) {
           overdue.add(call);
-        } else if (now >= call.retryAt || call.term != term) {
+        } else if (now >= call.retryAt || (call.term != 0 && call.term != term)) {
           due.add(call);
           next = Math.min(next, now + PAUSE_NANOS);
         } else {
