@@ -34,9 +34,9 @@ final class AccessList {
   static void addPermissions(JsonObject json, Visitor visitor) {
     boolean writes =
         visitor.rules().isEnabled() && !visitor.ranges(Permission.Access::writes).isEmpty();
-    json.addProperty("writes", visitor.seesKeys() && writes);
+    json.addProperty("writes", visitor.seesData() && writes);
     List<KeyRange> readable = visitor.ranges(Permission.Access::reads);
-    if (visitor.seesKeys() && !readable.contains(KeyRange.all())) {
+    if (visitor.seesData() && !readable.contains(KeyRange.all())) {
       json.add("readable", Wire.array(readable.stream().map(AccessList::range)));
     }
   }

@@ -155,7 +155,7 @@ public final class ClusterPage {
   }
 
   private static Visitor requireKeys(Visitor visitor) {
-    if (!visitor.seesKeys()) {
+    if (!visitor.seesData()) {
       AuditLog.rejected(visitor.name(), visitor.origin(), "http-keys");
       throw new PermissionDeniedException(
           "keys are hidden when client certificates are required; without authentication,"

@@ -68,7 +68,7 @@ final class MemberTable {
     json.addProperty("cluster", Long.toHexString(node.status().clusterId()));
     json.addProperty("sampledMillis", TimeUnit.NANOSECONDS.toMillis(latestNanos));
     json.addProperty("user", visitor.name());
-    json.addProperty("seesKeys", visitor.seesKeys() && visitor.pipeline().isPresent());
+    json.addProperty("seesKeys", visitor.seesData() && visitor.pipeline().isPresent());
     // The leader may be slow to respond, or unreachable at its published address.
     json.addProperty("hasLeader", leader.isPresent() || node.role().leader() != 0);
     leader.ifPresent(

@@ -28,9 +28,9 @@ record PageAccess(Optional<StoreAccess> keys, HttpCallers callers, boolean hides
     String origin = query.client().getHostAddress();
     AccessRules rules = callers.rules();
     if (!rules.isEnabled()) {
-      boolean seesKeys = !hidesKeys && query.isLocal();
+      boolean seesData = !hidesKeys && query.isLocal();
       return page.apply(
-          new Visitor(Caller.NOBODY, rules, origin, pipeline(Caller.NOBODY, origin), seesKeys));
+          new Visitor(Caller.NOBODY, rules, origin, pipeline(Caller.NOBODY, origin), seesData));
     }
     Caller caller;
     try {

@@ -29,13 +29,13 @@ import java.util.function.Predicate;
 ///     checks permissions again for every read and write
 /// @param origin the visitor's host
 /// @param pipeline runs requests with the visitor's permissions; empty on a node without keys
-/// @param seesKeys whether the visitor may see more than the cluster's status
+/// @param seesData whether the visitor may see keys and services, and not only the cluster's status
 record Visitor(
     Caller caller,
     AccessRules rules,
     String origin,
     Optional<RequestPipeline> pipeline,
-    boolean seesKeys) {
+    boolean seesData) {
 
   /// Empty while authentication is off.
   String name() {
@@ -110,7 +110,7 @@ record Visitor(
     if (!rules.isEnabled()) {
       return Optional.of("editing requires authentication, see 'dengine auth enable'");
     }
-    if (!seesKeys) {
+    if (!seesData) {
       return Optional.of("keys cannot be edited here, because client certificates are required");
     }
     return rules.mayRead(caller, key) && rules.mayWrite(caller, key)

@@ -202,7 +202,7 @@ final class ClusterPageTest {
                 callers,
                 true)
             .admit(
-                query, visitor -> HttpReply.text(200, visitor.name() + " " + visitor.seesKeys()));
+                query, visitor -> HttpReply.text(200, visitor.name() + " " + visitor.seesData()));
 
     assertThat(response).isEqualTo(HttpReply.text(200, "root false"));
   }
