@@ -51,6 +51,7 @@ final class BadHandlersTest {
 
   private final AtomicInteger runs = new AtomicInteger();
   private final AtomicReference<State> leaked = new AtomicReference<>();
+  private final AtomicInteger spinning = new AtomicInteger();
   private volatile boolean released;
   private volatile ServiceClient<?> self;
 
@@ -101,6 +102,7 @@ final class BadHandlersTest {
   }
 
   private int spin(State state) {
+    spinning.incrementAndGet();
     while (!released) {
       Thread.interrupted();
       LockSupport.parkNanos(1_000_000);
@@ -174,6 +176,23 @@ final class BadHandlersTest {
       assertThatThrownBy(loop::join).hasCauseInstanceOf(ClosedException.class);
       assertThatThrownBy(query::join).hasCauseInstanceOf(ClosedException.class);
       assertThat(cluster.node(1).service(service).submit(new Count())).isOne();
+    }
+  }
+
+  @Test
+  void aCommandFinishesWhileQueriesHoldAllTheirThreads() {
+    try (var cluster = new TablesCluster(directory, 1)) {
+      // No query ends by itself before the command's deadline.
+      cluster.set("raft.general_raft_timeout_duration_in_ms", "5m");
+      cluster.startAll(service.timeLimit(Duration.ofMinutes(5)));
+      var client = cluster.node(1).service(service);
+      var queries = Stream.generate(() -> client.queryAsync(new Spin())).limit(20).toList();
+      await().atMost(PATIENCE).until(() -> spinning.get() == 4);
+
+      assertThat(client.submit(new Count(), PATIENCE)).isOne();
+
+      assertThat(queries).noneMatch(CompletableFuture::isDone);
+      released = true;
     }
   }
 
