@@ -3,6 +3,7 @@ package dengine.testkit.simulation.workload;
 import dengine.api.Bytes;
 import dengine.api.ClosedException;
 import dengine.api.EngineStoppedException;
+import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.LeaseRequest;
 import dengine.api.Operation;
@@ -18,8 +19,10 @@ import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -51,6 +54,11 @@ final class GreedyClient implements Activity {
   private final NodeLimits limits;
   private final LeaderVisits visits;
   private final Set<Bytes> rejected = new HashSet<>();
+
+  /// For each key, the touches that have not been rejected. A touch causes no event, so only the
+  /// key's lease shows that one was applied.
+  private final Map<Bytes, Integer> possibleTouches = new HashMap<>();
+
   private long written;
   private int rejections;
 
@@ -133,18 +141,32 @@ final class GreedyClient implements Activity {
   }
 
   private void touch(EmbeddedEngine engine) {
-    List<Operation> touches =
-        engine.store().query(RangeQuery.of(ALL).keysOnly()).entries().stream()
-            .filter(entry -> entry.lease() == 0)
-            .limit(2)
-            .<Operation>map(
-                entry -> new Operation.Touch(entry.key(), Optional.of(TimeToLive.of(LEASE))))
-            .toList();
-    if (!touches.isEmpty()) {
-      Transaction transaction = new Transaction(List.of(), touches, List.of());
-      int bytes = new TransactionCommand(transaction).encode().length;
-      var unused = grow(engine, bytes, "touch", () -> engine.client().async().commit(transaction));
+    List<Entry> entries = engine.store().query(RangeQuery.of(ALL).keysOnly()).entries();
+    for (Entry entry : entries) {
+      if (entry.lease() == LEASE && possibleTouches.getOrDefault(entry.key(), 0) == 0) {
+        check(false, "a rejected touch was applied: " + entry.key());
+      }
     }
+    List<Bytes> keys =
+        entries.stream().filter(entry -> entry.lease() == 0).limit(2).map(Entry::key).toList();
+    if (keys.isEmpty()) {
+      return;
+    }
+    List<Operation> touches =
+        keys.stream()
+            .<Operation>map(key -> new Operation.Touch(key, Optional.of(TimeToLive.of(LEASE))))
+            .toList();
+    Transaction transaction = new Transaction(List.of(), touches, List.of());
+    int bytes = new TransactionCommand(transaction).encode().length;
+    keys.forEach(key -> possibleTouches.merge(key, 1, Integer::sum));
+    var unused =
+        grow(engine, bytes, "touch", () -> engine.client().async().commit(transaction))
+            .whenComplete(
+                (result, failure) -> {
+                  if (isRejection(failure)) {
+                    keys.forEach(key -> possibleTouches.merge(key, -1, Integer::sum));
+                  }
+                });
   }
 
   /// Makes a write that adds at least `bytes` to the state.
