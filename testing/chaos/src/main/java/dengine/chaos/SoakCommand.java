@@ -3,11 +3,9 @@ package dengine.chaos;
 import dengine.api.DEngineException;
 import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ProcessCluster;
-import dengine.chaos.cluster.ServerLog;
+import dengine.chaos.soak.LogChecks;
 import dengine.chaos.soak.Resource;
 import dengine.chaos.soak.SoakCluster;
-import dengine.chaos.soak.SoakNode;
-import dengine.chaos.soak.Trend;
 import dengine.chaos.soak.Visitors;
 import dengine.chaos.workload.BurstWorkload;
 import dengine.client.GrpcClient;
@@ -43,10 +41,6 @@ final class SoakCommand implements Callable<Integer> {
 
   /// Every kind of work must succeed in each of these parts of a run.
   private static final int PARTS = 8;
-
-  /// Each of the steady nodes must log these, at least once for every two leader changes.
-  private static final List<String> REQUIRED_EVENTS =
-      List.of("snapshot-taken", "certificates-renewed");
 
   @Option(names = "--seconds", paramLabel = "N", description = "The length of the run.")
   int seconds = 3600;
@@ -162,14 +156,8 @@ final class SoakCommand implements Callable<Integer> {
       failures.addAll(cluster.processes().failures());
       failures.addAll(bursts.lost(client));
       visitors.mismatch().ifPresent(failures::add);
-      for (int node : SoakCluster.STEADY) {
-        judge(node);
-      }
-      int transfers = cluster.events(SoakCluster.RESTARTED, "snapshot-fetched").size();
-      System.out.println("node=" + SoakCluster.RESTARTED + " snapshot-fetched=" + transfers);
-      if (transfers == 0) {
-        failures.add("the restarted node never needed a snapshot");
-      }
+      var logs = new LogChecks(cluster::events, changes, FOOTPRINTS, System.out::println);
+      failures.addAll(logs.failures());
       return report();
     }
 
@@ -208,33 +196,6 @@ final class SoakCommand implements Callable<Integer> {
           .until(client::leader, Optional::isPresent)
           .orElseThrow()
           .term();
-    }
-
-    private void judge(int node) throws IOException {
-      StringBuilder summary = new StringBuilder("node=" + node);
-      for (String event : REQUIRED_EVENTS) {
-        int count = cluster.events(node, event).size();
-        summary.append(' ').append(event).append('=').append(count);
-        if (2L * count < changes) {
-          failures.add("node " + node + " logged " + event + " only " + count + " times");
-        }
-      }
-      List<String> lines = cluster.events(node, SoakNode.FOOTPRINT);
-      if (lines.size() < FOOTPRINTS * 9 / 10) {
-        failures.add("node " + node + " reported only " + lines.size() + " footprints");
-        return;
-      }
-      for (Resource resource : Resource.values()) {
-        Trend trend =
-            Trend.of(
-                resource,
-                lines.stream().map(line -> ServerLog.number(line, resource.label())).toList());
-        summary.append(' ').append(trend);
-        if (trend.keepsGrowing()) {
-          failures.add("node " + node + " keeps growing: " + trend);
-        }
-      }
-      System.out.println(summary);
     }
 
     private boolean report() {
