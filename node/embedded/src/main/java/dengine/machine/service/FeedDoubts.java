@@ -7,8 +7,9 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /// Knows which events a node with a wrong state may have handed out. Its events, and their numbers,
-/// can differ from the real ones after the last index at which it agreed with the others. Whoever
-/// has relied on such a number would skip real events (rule A13). Thread-safe.
+/// can differ from the real ones after the last index at which it agreed with the others. A
+/// subscriber or consumer that has relied on such a number would skip real events (rule A13).
+/// Thread-safe.
 public final class FeedDoubts {
   /// As many as the engine keeps for its comparison.
   private static final int MAX_CHECKPOINTS = 1200;
