@@ -79,7 +79,8 @@ public enum MemoryShare {
 
   /// Log entries until the next snapshot of a large state. This is a count, and the log's index
   /// takes 8 to 16 bytes for each. It applies only while
-  /// `raft.snapshot.max_log_entries_before_snapshot` has its default value.
+  /// `raft.snapshot.max_log_entries_before_snapshot` has its default value, or while a snapshot
+  /// waits for its turn.
   ENTRIES_BETWEEN_SNAPSHOTS(1, 512, 1_000_000),
 
   /// Requests that are still arriving on one port. A share of [#directBytes]. At the limit,

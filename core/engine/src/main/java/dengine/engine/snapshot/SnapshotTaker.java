@@ -58,7 +58,8 @@ public final class SnapshotTaker implements Applier.Progress {
   private static final int MAX_OUTDATED_VIEWS = 3;
 
   /// A snapshot stops waiting for its turn when the log has grown to this many times the threshold,
-  /// or the default threshold if that is higher.
+  /// or the default threshold if that is higher. Small commands reach that number of entries within
+  /// another node's pause, so it also waits for as many entries as the memory budget permits.
   private static final int MAX_THRESHOLDS_WAITED = 4;
 
   /// How often a snapshot that waits for its turn checks the size of the log.
@@ -431,9 +432,10 @@ public final class SnapshotTaker implements Applier.Progress {
 
   private boolean mustWaitForTurn() {
     SnapshotPolicy standard = SnapshotOptions.DEFAULT.policy();
+    long entries = appliedIndex - lastIndex;
     return takesTurns
         && turn.get() != SnapshotTurn.SAVING
-        && mayGrow(appliedIndex - lastIndex, policy.maxEntries(), standard.maxEntries())
+        && (entries < maxEntries || mayGrow(entries, policy.maxEntries(), standard.maxEntries()))
         && mayGrow(appliedBytes - lastBytes, policy.maxBytes(), standard.maxBytes());
   }
 

@@ -9,7 +9,9 @@ import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.RecordedEvents;
+import dengine.engine.memory.MemoryShare;
 import dengine.engine.replica.SnapshotTurn;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.OutdatedViewException;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StateMachine;
@@ -533,11 +535,26 @@ final class SnapshotTakerTest {
   @Test
   void aSnapshotStopsWaitingForItsTurnWhenTheLogGetsTooLong() {
     SnapshotTaker taker = start(SnapshotOptions.DEFAULT.policy(), new TypedMachine());
-    taker.applied(399_999, 0);
+    taker.applied(999_999, 0);
     threads.pass(Duration.ofSeconds(1));
     assertThat(asked).isEmpty();
 
-    taker.applied(400_000, 0);
+    taker.applied(1_000_000, 0);
+    threads.pass(Duration.ofSeconds(1));
+
+    assertThat(asked).hasSize(1);
+  }
+
+  @Test
+  void aLargerMemoryBudgetLetsASnapshotWaitLongerButNotBeyondTheSizeLimit() {
+    SnapshotTaker taker = start(SnapshotOptions.DEFAULT.policy(), new TypedMachine());
+    taker.setMemoryBudget(MemoryBudget.wholeHeap());
+    long entries = MemoryShare.ENTRIES_BETWEEN_SNAPSHOTS.of(MemoryBudget.wholeHeap()) - 1;
+    taker.applied(entries, (1L << 30) - 1);
+    threads.pass(Duration.ofSeconds(1));
+    assertThat(asked).isEmpty();
+
+    taker.applied(entries, 1L << 30);
     threads.pass(Duration.ofSeconds(1));
 
     assertThat(asked).hasSize(1);
