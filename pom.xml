@@ -80,8 +80,8 @@
     <test.coverage/>
     <!-- JVMs that run a module's test classes at the same time. Each has to warm up, so only modules with many tests use two. -->
     <test.forks>1</test.forks>
-    <!-- `mvn verify` runs the first tier: every test that is not tagged slow. -->
-    <excludedGroups>slow</excludedGroups>
+    <!-- `mvn verify` runs the first tier: every test that is tagged neither medium nor slow. -->
+    <excludedGroups>medium | slow</excludedGroups>
     <!-- A test JVM that is still running after this many seconds is killed and the build fails. -->
     <test.timeout.seconds>1800</test.timeout.seconds>
     <!-- Modules for users of older Java set this to `test`: their tests can run on Java 17 as well. -->
@@ -461,7 +461,7 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- Forked: the compiler is the toolchain's JDK, not the one that runs Maven. -->
+            <!-- Forked if Maven runs on an older Java: the compiler is then the toolchain's JDK. -->
             <fork>${compiler.fork}</fork>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
@@ -478,7 +478,7 @@
             <execution>
               <id>default-compile</id>
               <configuration>
-                <!-- In every build: a compiler inside Maven's JVM, as in the lint profile, does not check links in Markdown. -->
+                <!-- Only a forked compiler checks the links in Markdown comments; see the step forked-build of .ci/run. -->
                 <compilerArgs combine.children="append">
                   <arg>-Xdoclint:${java.doclint}</arg>
                 </compilerArgs>
@@ -755,6 +755,24 @@
 
   <profiles>
     <!--
+      If Maven runs on a JDK that can compile the project, one warm compiler inside its JVM builds all modules. A toolchain would
+      make the compiler fork, so it is selected afterwards, for the tests and tools. The profiles below override this one.
+    -->
+    <profile>
+      <id>compile-in-maven</id>
+      <activation>
+        <jdk>[25,)</jdk>
+        <file>
+          <exists>${java.home}/lib/ct.sym</exists>
+        </file>
+      </activation>
+      <properties>
+        <toolchain.phase>process-test-classes</toolchain.phase>
+        <compiler.fork>false</compiler.fork>
+      </properties>
+    </profile>
+
+    <!--
       The build of bin/dengine and other scripts. It has a directory of its own, so that `mvn verify` does not replace the jars of
       a cluster that is running.
     -->
@@ -784,7 +802,16 @@
       </properties>
     </profile>
 
-    <!-- The second tier of tests alone. CI runs it after `mvn verify`. -->
+    <!-- The second tier of tests alone. The gate runs it after `mvn verify`. -->
+    <profile>
+      <id>medium</id>
+      <properties>
+        <groups>medium</groups>
+        <excludedGroups>slow</excludedGroups>
+      </properties>
+    </profile>
+
+    <!-- The third tier of tests alone. `.ci/run` runs it before a release. -->
     <profile>
       <id>slow</id>
       <properties>
@@ -794,7 +821,7 @@
       </properties>
     </profile>
 
-    <!-- Both tiers of tests. A test that is named with -Dtest also runs whatever its tier. -->
+    <!-- All tiers of tests. A test that is named with -Dtest also runs whatever its tier. -->
     <profile>
       <id>full</id>
       <activation>
@@ -1037,7 +1064,7 @@
       </build>
     </profile>
 
-    <!-- Runs only the quick tests of the Java 21 modules, on the JDK in -Djava21.home. `.ci/run java21` does that. -->
+    <!-- Runs only the quick and medium tests of the Java 21 modules, on the JDK in -Djava21.home. `.ci/run java21` does that. -->
     <profile>
       <id>tests-on-java21</id>
       <activation>

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # The checks that .ci/run chooses from, one function each, followed by their helpers. A step NAME:ARGUMENT calls the function
-# NAME with that argument. Each step runs in a process of its own, in the root of the project, with `set -euo pipefail`.
+# NAME with that argument. Each step runs in a process of its own, in the root of the project, with `set -euo pipefail`,
+# and with the home of JDK 25 in `jdk`.
 
 # Where CI keeps the tools that it installs from conda-forge.
 tools=${XDG_CACHE_HOME:-$HOME/.cache}/dengine-ci
@@ -8,23 +9,57 @@ tools=${XDG_CACHE_HOME:-$HOME/.cache}/dengine-ci
 # Runs with faults end before the optimizing compiler pays off for their clients.
 export DENGINE_CHAOS_OPTS=-XX:TieredStopAtLevel=1
 
-# What the README tells a newcomer to run, on the default Java. It includes the comparison with the API of each release.
+# What the README tells a newcomer to run. It includes the comparison with the API of each release.
 verify() {
-  mvn -B -ntp verify || print_failed_tests
+  maven --fail-at-end "$new_jars" verify || print_failed_tests
 }
 
-# slow-tests:GROUP: the tests that `verify` leaves out, with the classes that it compiled.
+# The jars and test classes that the other steps use. .ci/run calls it if `verify` has not built them.
+build() {
+  maven -q -DskipTests "$new_jars" package
+}
+
+# The scripts take the newer of an ordinary jar and one built with -Dfast, so even an unchanged jar is written again.
+new_jars=-Dmaven.jar.forceCreation=true
+
+# Compiles as a Maven on an older Java does, with one process for each module. Only such a compiler checks the links in
+# comments, so a broken link would otherwise fail for users first.
+forked-build() {
+  mvn -B -ntp -q -Dbuild.folder=target/forked -Dcompiler.fork=true -Dtoolchain.phase=validate -Dmaven.test.skip compile
+}
+
+# The tests that read a document. After a change to documents alone, they run instead of `verify`.
+docs() {
+  test_sources | xargs grep -lE '"([./]*(docs\b|README)|\.md")' | run_tests docs -Pfull
+}
+
+# The tests that are too long for `verify`, but belong in the gate.
+medium-tests() {
+  test_sources | xargs grep -lF '@Tag("medium")' | run_tests medium -Pmedium
+}
+
+# slow-tests:GROUP: the tests that are tagged `slow`.
 slow-tests() {
-  local file modules=() includes=$PWD/target/ci/slow-tests-$1.txt
+  local file
+  for file in $(test_sources); do
+    [ "$(group_of "$file")" != "$1" ] || echo "$file"
+  done | run_tests "slow-$1" -Pslow
+}
+
+test_sources() {
+  find {examples,*/*}/src/test/java -name '*Test.java'
+}
+
+# run_tests <name> <profile>: runs the test classes whose source files are listed on standard input.
+run_tests() {
+  local file modules=() includes=$PWD/target/ci/tests-$1.txt
   mkdir -p target/ci
   : >"$includes"
-  for file in $(find {examples,*/*}/src/test/java -name '*Test.java'); do
-    if [ "$(group_of "$file")" = "$1" ] && [[ $file != testing/bench/peers/* ]]; then
-      echo "${file#*/src/test/java/}" >>"$includes"
-      [[ " ${modules[*]} " == *" ${file%%/src/*} "* ]] || modules+=("${file%%/src/*}")
-    fi
+  while read -r file; do
+    echo "${file#*/src/test/java/}" >>"$includes"
+    [[ " ${modules[*]} " == *" ${file%%/src/*} "* ]] || modules+=("${file%%/src/*}")
   done
-  maven_tests -Pslow -Dsurefire.includesFile="$includes" --projects "$(IFS=, && echo "${modules[*]}")" --also-make
+  maven_tests "$2" -Dsurefire.includesFile="$includes" --projects "$(IFS=, && echo "${modules[*]}")" --also-make
   [ -n "$(find "${modules[@]}" -path '*/target/surefire-reports/TEST-*.xml' -newer "$includes")" ] || fail "no test of $1 ran"
 }
 
@@ -52,7 +87,7 @@ java17() {
   check_tested_on 17 older-java sdk/{api,json,tls,client} node/spring
 }
 
-# The quick tests of the Java 21 modules, on Java 21.
+# The quick and medium tests of the Java 21 modules, on Java 21.
 java21() {
   local home
   home=$(provide_java21) || skip "no JDK 21"
@@ -62,7 +97,13 @@ java21() {
 }
 
 maven_tests() {
-  mvn -B -ntp -Dmaven.compiler.useIncrementalCompilation=false "$@" test || print_failed_tests
+  maven --fail-at-end -Dmaven.compiler.useIncrementalCompilation=false "$@" test || print_failed_tests
+}
+
+# On JDK 25, one warm compiler inside Maven builds all modules.
+maven() {
+  JAVA_HOME=${jdk:?} MAVEN_OPTS="${MAVEN_OPTS:-} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow" \
+    mvn -B -ntp "$@"
 }
 
 # check_tested_on <version> <suffix of the reports> <modules...>: each report has the system properties of its JVM.
@@ -77,16 +118,15 @@ check_tested_on() {
 # Compiler warnings, Error Prone, NullAway, Checkstyle, the formatter and Javadoc, over all code and tests. This includes the
 # comparison with other Raft engines, which no other step builds. ShellCheck comes last, so that the rest runs without it.
 lint() {
-  local jdk package opens=
-  jdk=$(bin/find-java)
+  local package opens=
   [ -x "$jdk/bin/javac" ] || fail "$jdk has no compiler; set DENGINE_JAVA_HOME to a JDK 25 or newer"
   # Error Prone works inside the compiler, which runs inside Maven here.
   for package in api code comp file main model parser processing tree util; do
     opens+=" --add-opens=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED"
   done
   rm -rf ./*/*/target/lint/{reports,maven-javadoc-plugin-stale-data.txt}
-  JAVA_HOME=$jdk MAVEN_OPTS="${MAVEN_OPTS:-} $opens -XX:+UseSerialGC -Xmn512m --sun-misc-unsafe-memory-access=allow" \
-    mvn -B -ntp -Plint,peers --projects '!sdk/bom' test-compile javadoc:javadoc-no-fork
+  MAVEN_OPTS="${MAVEN_OPTS:-} $opens -XX:+UseSerialGC -Xmn512m" \
+    maven -Plint,peers --projects '!sdk/bom' test-compile javadoc:javadoc-no-fork
   dist/check-javadoc ./*/*/target/lint/reports
   # The Javadoc of all modules together, which also requires a comment on every type and member in it.
   dist/javadoc

@@ -1,0 +1,79 @@
+# shellcheck shell=bash
+# Remembers which steps have passed, and with which inputs. .ci/run sources it, and defines `tools` and `inputs_of`.
+#
+# A pass is an empty file, STEP/HASH. It is kept outside of the checkout, so it outlasts `mvn clean`, and counts in every
+# clone and on every branch that has the same inputs.
+passes=${tools:?}/passed
+
+# The hash of the sources that the jars were built from, followed by the checksum of those jars.
+build_stamp=target/ci/build
+
+# One line for each file of the checkout, with the hash of its contents. Uncommitted and new files count, so that a pass
+# still counts once they are committed. A copy of the index tells Git which files it need not read.
+list_sources() {
+  local index
+  index=$(mktemp -u)
+  cp -p "$(git rev-parse --git-path index)" "$index"
+  GIT_INDEX_FILE=$index git add --all
+  GIT_INDEX_FILE=$index git -c core.quotePath=false ls-files --stage
+  rm "$index"
+}
+
+# hash_inputs KIND SOURCES: the hash of the JDK's version, and of the lines of SOURCES that a step of this kind may read.
+hash_inputs() {
+  {
+    cat "${jdk:?}/release"
+    awk -F '\t' -v kind="$1" '
+      { document = $2 ~ /\.(md|png)$/; test = $2 ~ /\/src\/test\// }
+      kind == "all" || !document && (kind == "tests" || !test)
+      kind == "tests" && $2 == "docs/api-stability.md" # dist/javadoc takes the stable packages from it
+    ' <<<"$2"
+  } | git hash-object --stdin
+}
+
+# The file that records a pass of this step with the sources that the run started with.
+pass_of() {
+  echo "$passes/$1/$(hash_inputs "$(inputs_of "$1")" "${sources:?}")"
+}
+
+has_passed() {
+  [ "${CI:-}" != true ] && [ -e "$(pass_of "$1")" ]
+}
+
+# When a step last passed with any inputs, in seconds since 1970, or 0.
+last_pass() {
+  { echo 0 && find "$passes/$1" -type f -printf '%T@\n' 2>/dev/null; } | sort -n | tail -n 1 || true
+}
+
+# A step that runs again counts only if it passes again.
+forget_pass() {
+  rm -f "$(pass_of "$1")"
+}
+
+# Records nothing if the step's inputs were edited during the run, because the step may have seen either version.
+record_pass() {
+  if unchanged "$(inputs_of "$1")"; then
+    mkdir -p "$passes/$1"
+    touch "$(pass_of "$1")"
+  fi
+}
+
+unchanged() {
+  [ "$(hash_inputs "$1" "$(list_sources)")" = "$(hash_inputs "$1" "$sources")" ]
+}
+
+record_build() {
+  mkdir -p "$(dirname $build_stamp)"
+  if unchanged tests; then describe_build >$build_stamp; else rm -f $build_stamp; fi
+}
+
+# Whether the jars and test classes are those of the current sources, and no other build has replaced them since.
+is_built() {
+  [ -e $build_stamp ] && [ "$(describe_build)" = "$(cat $build_stamp)" ]
+}
+
+# The scripts prefer a newer build with -Dfast, so its jars count too.
+describe_build() {
+  hash_inputs tests "$sources"
+  cat {examples,*/*}/target/{,fast/}dengine-*.jar 2>/dev/null | cksum || true
+}
