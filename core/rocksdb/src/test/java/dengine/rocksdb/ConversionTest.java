@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
@@ -91,6 +92,7 @@ final class ConversionTest {
   }
 
   @Test
+  @Tag("medium")
   void anIdleStoreAsksForTheCallsThatAdvanceItsConversion() throws InterruptedException {
     Semaphore requests = new Semaphore(0);
     try (RocksStore store = openLarge()) {

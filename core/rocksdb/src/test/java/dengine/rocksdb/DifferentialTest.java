@@ -28,6 +28,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,6 +49,7 @@ class DifferentialTest {
   private int watchEvents;
 
   @Test
+  @Tag("medium")
   void bothStoresBehaveTheSame() {
     for (int round = 0; round < ROUNDS; round++) {
       long seed = TestSeed.get() + round;

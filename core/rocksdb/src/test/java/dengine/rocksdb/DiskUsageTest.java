@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -182,6 +183,7 @@ final class DiskUsageTest {
   }
 
   @Test
+  @Tag("medium")
   void deletesDoNotFillANearlyFullDiskWithHistory() {
     TestStores.fill(store, 2000, 10_000);
     free.set(16 * MIB);
@@ -210,6 +212,7 @@ final class DiskUsageTest {
   }
 
   @Test
+  @Tag("medium")
   void aFullStoreAsksForASnapshotOnceItHasDeletedFiles() {
     AtomicLong tablesAtRequest = new AtomicLong();
     store.onSnapshotOutdated(() -> tablesAtRequest.set(store.footprint().heldBytes()));
@@ -224,6 +227,7 @@ final class DiskUsageTest {
   }
 
   @Test
+  @Tag("medium")
   void keysThatWereDeletedBeforeTheStartAreFreedToo() throws IOException {
     store.close();
     open(64 * MIB); // too few flushes to cause a compaction
@@ -241,6 +245,7 @@ final class DiskUsageTest {
   }
 
   @Test
+  @Tag("medium")
   void defragmentingAsksForASnapshotWhenItHasNoSpace() throws IOException {
     TestStores.fill(store, 10, MIB);
     deleteKeys(10);
@@ -254,6 +259,7 @@ final class DiskUsageTest {
   }
 
   @Test
+  @Tag("medium")
   void defragmentingWaitsForSpaceThatIsFreedInTheBackground() throws IOException {
     TestStores.fill(store, 10, MIB);
     deleteKeys(10);
@@ -266,6 +272,7 @@ final class DiskUsageTest {
   }
 
   @Test
+  @Tag("medium")
   void writesDoNotWaitForACompactionThatHasNoSpace() {
     TestStores.fill(store, 1, 10);
     free.set(MIB);
@@ -279,6 +286,7 @@ final class DiskUsageTest {
   }
 
   @Test
+  @Tag("medium")
   void closingCancelsADefragmentation() throws Exception {
     store.close();
     Path state = directory.resolve("large");

@@ -26,6 +26,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,6 +84,7 @@ final class SnapshotPartsTest {
   }
 
   @Test
+  @Tag("medium")
   void aSnapshotThatIsWrittenLateIsStillAtItsIndex() throws IOException {
     try (View view = store.view().orElseThrow()) {
       FixedLog.applyUpTo(store, 4 * INDEX);
@@ -93,6 +95,7 @@ final class SnapshotPartsTest {
   }
 
   @Test
+  @Tag("medium")
   void snapshotsThatAreWrittenDuringWritesAreAtTheirIndexes() throws Exception {
     for (int round = 0; round < 8; round++) {
       long index = store.revision();
@@ -164,6 +167,7 @@ final class SnapshotPartsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"index", "table", "manifest", "truncated", "name", "block"})
+  @Tag("medium")
   void anInvalidSnapshotIsRejectedAndTheStoreKeepsItsState(String fault) throws IOException {
     TestStores.fill(store, 1, 1 << 20);
     store.setLinkSnapshots(false);

@@ -90,6 +90,7 @@ final class OwnStateMachineTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("medium")
   void aSurvivorIsRecoveredWithAllItsCommands(boolean hasSnapshot) {
     Path old = directory.resolve("old");
     try (var survivor = start(EngineConfig.of(old))) {

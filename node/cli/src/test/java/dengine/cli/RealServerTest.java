@@ -330,6 +330,7 @@ final class RealServerTest {
   }
 
   @Test
+  @Tag("medium")
   void aServerThatIsGoneIsUnavailable() {
     server.close();
 

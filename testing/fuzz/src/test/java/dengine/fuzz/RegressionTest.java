@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -30,6 +31,7 @@ class RegressionTest {
 
   @ParameterizedTest
   @MethodSource("names")
+  @Tag("medium")
   void onlyTheDeclaredErrorComesOutAndNoInputCostsTooMuch(String name) throws Exception {
     // A thread of its own: the stack of the test's framework would be paid for by each exception.
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {

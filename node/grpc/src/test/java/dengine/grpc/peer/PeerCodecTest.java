@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class PeerCodecTest {
@@ -27,6 +28,7 @@ final class PeerCodecTest {
   private final Random random = new Random(SEED);
 
   @Test
+  @Tag("medium")
   void everyMessageArrivesAsItWasSent() throws Exception {
     for (int round = 0; round < 2000; round++) {
       List<Message> sent = new ArrayList<>();

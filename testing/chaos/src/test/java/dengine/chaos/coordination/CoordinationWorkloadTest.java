@@ -56,6 +56,7 @@ class CoordinationWorkloadTest {
   }
 
   @Test
+  @Tag("medium")
   void withoutOneBothProtocolsAgreeWithOneModel() throws InterruptedException {
     assertThat(run(List.of(Protocol.values()), Anomaly.NONE, 1)).isEmpty();
   }

@@ -78,6 +78,7 @@ final class OrdinalSimulationTest {
   }
 
   @Test
+  @Tag("medium")
   void noClusterFormsBesideMembersThatAreStillLoading() {
     var cluster = new OrdinalCluster(TestSeed.get(), Bug.NONE);
     cluster.withoutNode = NothingFound.SILENT;
