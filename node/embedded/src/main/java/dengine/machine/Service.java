@@ -302,7 +302,7 @@ public final class Service<S, E> {
   }
 
   /// Lets a node save its state in the background. Otherwise commands wait while it does, and the
-  /// nodes take turns. Commands still wait while the node hashes the state, to verify the copy.
+  /// nodes take turns. If the node notices that a copy differs, it saves the state itself.
   ///
   /// @param view quickly returns a copy of the state that later commands do not change. It must
   ///     keep the order of linked maps and sets, which `Map.copyOf` and `Set.copyOf` do not

@@ -40,7 +40,8 @@ public interface SimpleStateMachine<C, R extends @Nullable Object> {
   ///
   /// If the heap has room, the snapshot is loaded into a new instance as a check. That comes from
   /// the factory, or from a constructor without parameters if the factory returns a single
-  /// instance. It is discarded with a warning if [#load] throws or the [#digest] differs.
+  /// instance. It is discarded with a warning if [#load] throws or the [#digest] differs, unless
+  /// the new instance may only lack the configuration of the single one.
   void save(OutputStream out) throws IOException;
 
   /// Replaces the whole state with one that [#save] wrote, on this node or another.

@@ -41,7 +41,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.IntFunction;
-import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -184,7 +183,7 @@ final class PlainFieldMistakesTest {
   }
 
   @Test
-  void aFieldThatACodecOrItsCopyForgetsIsNotLost() {
+  void aFieldThatTheCopyForACodecForgetsIsNotLost() {
     Function<Till, byte[]> save = till -> new byte[] {(byte) till.total};
     Function<byte[], Till> load =
         bytes -> {
@@ -205,8 +204,6 @@ final class PlainFieldMistakesTest {
     try (var node =
         ServiceReplica.start(config(), till(1).stateCodec(Codec.of(save::apply, load::apply)))) {
       assertThat(node.query(new Total())).isEqualTo(5);
-      node.submit(new Add(1));
-      assertThatThrownBy(() -> node.admin().createSnapshot()).hasMessageContaining("Till.amounts");
     }
   }
 
@@ -233,16 +230,11 @@ final class PlainFieldMistakesTest {
 
   @Test
   void aSnapshotThatLacksAPartOfTheStateIsNotKept() {
-    UnaryOperator<Till> forgetful =
-        till -> {
-          Till copy = new Till();
-          copy.amounts.addAll(till.amounts);
-          return copy;
-        };
+    Codec<Till> unreadable = Codec.of(till -> new byte[0], bytes -> List.<Till>of().getFirst());
     Codec<Till> lossy = Codec.of(till -> new byte[1], bytes -> new Till());
     Map<String, Service<Till, Void>> mistakes =
         Map.of(
-            "Till.total", till(1).snapshotView(forgetful),
+            "cannot be restored", till(1).stateCodec(unreadable),
             "incomplete", till(1).stateCodec(lossy).digest(till -> till.total));
 
     mistakes.forEach(

@@ -92,7 +92,7 @@ record ContainerShape(
         && !(keys instanceof ScalarShape && Containers.comparator(value) == null)) {
       boolean isInitial =
           factory == null && Containers.isSorted(value) && out.visit.isInitial.test(value);
-      Ordering.requireIntact(value, isInitial ? value : sample);
+      Ordering.requireIntact(value, isInitial ? value : sample, out.visit);
     }
     writeUnchecked(value, out);
   }
@@ -273,7 +273,10 @@ record ContainerShape(
     }
     Object restored = visit.backing(sample);
     if (backing != value) {
-      Containers.requireRestorableBehind(value, backing, restored);
+      if (RefilledShape.View.of(value, backing, visit.changing, visit) != null) {
+        throw Containers.isViewed(value);
+      }
+      Containers.requireRestorableBehind(value, backing, restored, visit);
     }
     if (!Containers.isImmutable(value)) {
       Containers.requireSameComparator(backing, restored);

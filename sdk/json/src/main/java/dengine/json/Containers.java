@@ -139,25 +139,34 @@ final class Containers {
   }
 
   /// Fails unless a copy in a container like `restored` can stand in for the one behind a wrapper.
-  static void requireRestorableBehind(Object wrapper, Object backing, Object restored)
+  static void requireRestorableBehind(Object wrapper, Object backing, Object restored, Visit visit)
       throws JsonException {
     if (isView(backing)) {
-      throw isViewed(wrapper);
+      visit.doubt(Visit.SHARES);
+      return;
     }
     if (backing instanceof IdentityHashMap) {
       throw new JsonException("an IdentityHashMap can have equal keys; use a LinkedHashMap");
     }
+    if (!isImmutable(wrapper)) {
+      if (isSorted(backing) != isSorted(restored)) {
+        throw HiddenSettings.lost("the ordering", wrapper);
+      }
+      return;
+    }
     Comparator<?> order = comparator(backing);
-    // A copy keeps the order of contents that never change.
-    boolean keepsOrder =
-        isImmutable(wrapper)
-            ? order == null
-                || order.equals(Comparator.naturalOrder())
-                || order.equals(Comparator.reverseOrder())
-            : isSorted(backing) == isSorted(restored);
-    if (!keepsOrder) {
+    if (order == null
+        || order.equals(Comparator.naturalOrder())
+        || order.equals(Comparator.reverseOrder())
+        || isSorted(wrapper)) {
+      return;
+    }
+    // A copy keeps the order of contents that never change, but it finds them with `equals`.
+    if (!isSequence(restored)
+        && (!isLinked(restored) || order.equals(String.CASE_INSENSITIVE_ORDER))) {
       throw HiddenSettings.lost("the ordering", wrapper);
     }
+    visit.doubt("it is restored in the same order, but lookups no longer use its comparator");
   }
 
   static JsonException isViewed(Object container) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// record are: its checks run, and an absent property gets its default value.
 final class DataClass {
 
-  static final String MARKER = "kotlin.jvm.internal.DefaultConstructorMarker";
+  private static final String MARKER = "kotlin.jvm.internal.DefaultConstructorMarker";
 
   /// The only instance of a Kotlin `object`; null for a data class.
   private final @Nullable Object singleton;
@@ -55,6 +55,16 @@ final class DataClass {
     }
     primary = exact;
     withDefaults = extended;
+  }
+
+  /// Null unless it is a data class whose properties are its parameters, and some have defaults.
+  static @Nullable DataClass withDefaults(Class<?> type, List<Field> fields) {
+    try {
+      DataClass found = is(type) ? new DataClass(type, fields) : null;
+      return found == null || found.withDefaults == null ? null : found;
+    } catch (IllegalArgumentException hasOtherProperties) {
+      return null;
+    }
   }
 
   /// Whether a class is a Kotlin `object` without variables, such as a variant of a sealed

@@ -47,6 +47,9 @@ final class Digest {
     if (order != 0) {
       Collection<?> all =
           container instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) container;
+      if (all.size() > remaining) {
+        return; // there will be no digest
+      }
       for (Object key : all) {
         order =
             mix(order, keys instanceof ScalarShape ? part(keys, key) : ReadBack.hash(keys, key))

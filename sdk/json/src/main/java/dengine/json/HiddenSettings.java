@@ -7,7 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import org.jspecify.annotations.Nullable;
 
 /// Compares what a collection holds besides its contents with what a restored one would hold.
 final class HiddenSettings {
@@ -61,7 +63,7 @@ final class HiddenSettings {
                 || actual instanceof Enum
                 || actual instanceof Record
                 || Scalars.of(actual.getClass()) != null;
-        if (comparable && !Objects.deepEquals(actual, field.get(restored))) {
+        if (comparable && !Objects.deepEquals(contents(actual), contents(field.get(restored)))) {
           throw new JsonException(
               "the field %s of this %s would not be restored; keep it next to the collection"
                   .formatted(field.getName(), value.getClass().getName()));
@@ -70,6 +72,11 @@ final class HiddenSettings {
         throw new IllegalStateException(impossible);
       }
     }
+  }
+
+  /// A queue has no `equals`.
+  private static @Nullable Object contents(@Nullable Object value) {
+    return value instanceof Collection<?> all && !(all instanceof Set) ? all.toArray() : value;
   }
 
   static JsonException lost(String setting, Object value) {

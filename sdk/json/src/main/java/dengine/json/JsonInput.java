@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,9 @@ final class JsonInput {
 
   /// Whether such a component has been skipped.
   boolean hasSkipped;
+
+  /// Gets each field of a state that the input lacks, and whose initial value is unknown.
+  Consumer<String> leftEmpty = field -> {};
 
   private JsonInput(
       Dialect dialect, @Nullable InputStream source, byte[] buffer, int from, int limit) {

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.ref.WeakReference;
+import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -17,17 +19,37 @@ import org.jspecify.annotations.Nullable;
 /// Saves, restores and hashes the whole state of a service: a record, or a class with fields.
 /// Static and transient fields are skipped. Thread-safe, if the state does not change meanwhile.
 ///
-/// A restored state must behave like the original. Where it would not, [#write] and [#digest]
-/// throw an exception that names the field and the fix. A record, an array or a collection may be
-/// stored in several places, unless it is a collection that [#read] refills. The iteration order of
-/// a `HashMap` or `HashSet` is not preserved, and an immutable collection becomes a mutable one.
+/// A restored state must behave like the original. Where it is known that it would not, [#write]
+/// and [#digest] throw an exception that names the field and the fix. Where that depends on what
+/// the application does, the state is written, and the [Listener] is told. A record, an array or a
+/// collection may be stored in several places, unless it is a collection that [#read] refills. The
+/// iteration order of a `HashMap` or `HashSet` is not preserved, and an immutable collection
+/// becomes a mutable one.
 ///
 /// @param <S> the type of the state
 public final class JsonState<S> {
+  /// Learns of fields that may not be restored exactly. It may be called often for the same field.
+  public interface Listener {
+    /// A field is written although it may behave differently once it is restored.
+    default void doubt(String field, String reason) {}
+
+    /// A snapshot lacks a field whose initial value is unknown, so it is null, 0 or false.
+    default void leftEmpty(String field) {}
+  }
+
+  /// Writes a copy of a state, whose collections need only have the right contents.
+  public interface CopyWriter<S> {
+    /// Does not close the stream.
+    void write(S copy, OutputStream out) throws IOException;
+  }
+
   /// A collection that an initializer has put into a field, or its comparator.
-  private record Initial(int field, WeakReference<@Nullable Object> part) {}
+  ///
+  /// @param size of the new collection
+  private record Initial(int field, WeakReference<@Nullable Object> part, int size) {}
 
   private final Supplier<S> factory;
+  private final Listener listener;
   private final ObjectShape shape;
 
   /// The collections that initializers have created, which therefore need no further checks.
@@ -38,7 +60,13 @@ public final class JsonState<S> {
   /// @param factory returns a new initial state on every call
   /// @throws IllegalArgumentException if the type of a field is not supported
   public JsonState(Supplier<S> factory) {
+    this(factory, new Listener() {});
+  }
+
+  /// Like [#JsonState(Supplier)], with a listener.
+  public JsonState(Supplier<S> factory, Listener listener) {
     this.factory = factory;
+    this.listener = listener;
     this.shape = new Shapes(Dialect.STATE).root(factory.get());
   }
 
@@ -51,8 +79,8 @@ public final class JsonState<S> {
       for (int i = 0; i < fields.length; i++) {
         Object container = fields[i];
         if (container != null && Containers.canRefill(container)) {
-          initial.add(new Initial(i, new WeakReference<>(container)));
-          initial.add(new Initial(i, new WeakReference<>(Containers.comparator(container))));
+          initial.add(new Initial(i, new WeakReference<>(container), size(container)));
+          initial.add(new Initial(i, new WeakReference<>(Containers.comparator(container)), 0));
         }
       }
     } catch (JsonException failure) {
@@ -61,9 +89,21 @@ public final class JsonState<S> {
     return state;
   }
 
-  private void prepare(Visit visit, S state, boolean isCopy) {
+  private static int size(Object container) {
+    return container instanceof Map<?, ?> map ? map.size() : ((Collection<?>) container).size();
+  }
+
+  private void prepare(Visit visit, S state, boolean isCopy) throws JsonException {
     visit.isCopy = isCopy;
     visit.isInitial = container -> isInitial(container, state);
+    @Nullable Object[] fields = shape.values(state, new Visit(Dialect.STATE));
+    visit.changing = new Object[fields.length];
+    for (Initial known : initial) {
+      Object value = fields[known.field];
+      if (value != null && known.part.refersTo(value) && size(value) != known.size) {
+        visit.changing[known.field] = value;
+      }
+    }
   }
 
   /// Whether it was created by an initializer, or has the comparator that its field began with.
@@ -91,19 +131,22 @@ public final class JsonState<S> {
 
   /// Writes the state. Does not close the stream.
   public void write(S state, OutputStream out) throws IOException {
-    write(state, false, out);
+    write(state, null, out);
   }
 
-  /// Writes a copy of the state, whose collections need only have the right contents.
-  public void writeCopy(S copy, OutputStream out) throws IOException {
-    write(copy, true, out);
+  /// Prepares to write a copy of the state as it is now. Looks only at its top-level fields.
+  public CopyWriter<S> writerOfCopy(S state) throws IOException {
+    var members = shape.membersFor(shape.fieldsOf(state), new Visit(Dialect.STATE));
+    return (copy, out) -> write(copy, members, out);
   }
 
-  private void write(S state, boolean isCopy, OutputStream out) throws IOException {
+  private void write(S state, @Nullable List<ObjectShape.Member> ofOriginal, OutputStream out)
+      throws IOException {
     try {
       JsonOutput json = new JsonOutput(Dialect.STATE, out);
-      prepare(json.visit, state, isCopy);
-      shape.write(state, json);
+      prepare(json.visit, state, ofOriginal != null);
+      json.visit.doubts = listener::doubt;
+      shape.write(state, ofOriginal, json);
       json.drain();
     } catch (RuntimeException failure) {
       throw new JsonException("cannot write the state: " + failure, failure);
@@ -131,6 +174,7 @@ public final class JsonState<S> {
     try {
       JsonInput json = JsonInput.of(Dialect.STATE, in);
       json.isTrial = isTrial;
+      json.leftEmpty = listener::leftEmpty;
       Object state = shape.readInto(isTrial ? factory.get() : create(), json);
       json.end();
       return state;
@@ -152,20 +196,21 @@ public final class JsonState<S> {
   }
 
   /// A hash of each whole field, by its class and name, to compare a state with a copy. It includes
-  /// the order of the state's own linked collections.
-  public Map<String, Long> hashFields(S state, boolean isCopy) throws IOException {
+  /// the order of the state's own linked collections. Empty for a state that is too large, as
+  /// with [#digest].
+  public Optional<Map<String, Long>> hashFields(S state, boolean isCopy, int maxValues)
+      throws IOException {
     try {
-      Digest digest = new Digest(Dialect.STATE, Long.MAX_VALUE);
+      Digest digest = new Digest(Dialect.STATE, maxValues);
       prepare(digest.visit, state, isCopy);
       Map<String, Long> hashes = new LinkedHashMap<>();
       @Nullable Object[] values = shape.values(state, digest.visit);
-      for (ObjectShape.Member member : shape.members()) {
+      for (ObjectShape.Member member : shape.membersFor(values, digest.visit)) {
         digest.order = 1;
         long contents = digest.field(member, values[hashes.size()]);
         hashes.put(member.location(), Digest.mix(contents, digest.order));
       }
-      var unused = digest.finish(0);
-      return hashes;
+      return digest.finish(0).isPresent() ? Optional.of(hashes) : Optional.empty();
     } catch (RuntimeException failure) {
       throw new JsonException("cannot compute the digest of the state: " + failure, failure);
     }

@@ -2,11 +2,16 @@ package dengine.json;
 
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -18,12 +23,21 @@ final class ObjectShape implements Shape {
     String name() {
       return field.text();
     }
+
+    Member withShape(Shape other) {
+      return new Member(field, nameHash, location, other);
+    }
   }
 
   /// Stands for the index of a component whose stored values are dropped.
   static final int REMOVED = -2;
 
   private static final int UNKNOWN = -1;
+
+  /// Ends the name of an extra field in a state. After the name of a field, it says that the field
+  /// is not the view that its initializer creates. Alone, it says that an object is not the
+  /// singleton of its class. Its value is `false`, so that releases up to 0.5.0 skip it.
+  private static final String COPY = "(copy)";
 
   private final Class<?> type;
   private final boolean isRecord;
@@ -33,6 +47,10 @@ final class ObjectShape implements Shape {
   private final Map<String, Integer> indexes;
   private boolean hasRefills;
   private @Nullable SkippedInitializers skipped;
+  private @Nullable Singleton singleton;
+
+  /// The fields that keep their collection, as far as is known.
+  private final BitSet kept = new BitSet();
 
   /// @param members filled in later, because a type may contain itself
   /// @param indexes of the members, by each name that is read
@@ -75,14 +93,25 @@ final class ObjectShape implements Shape {
     return root;
   }
 
+  /// Prepares a class in a state that may be a singleton. Called before the shape is shared.
+  void useSingleton() {
+    singleton = Singleton.of(type, access);
+  }
+
   /// Prepares a class in a state for what its initializers do. Called before the shape is shared.
   void useInitializers(List<Field> fields) {
+    for (int i = 0; i < fields.size(); i++) {
+      Class<?> declared = fields.get(i).getType();
+      boolean isContainer =
+          Collection.class.isAssignableFrom(declared) || Map.class.isAssignableFrom(declared);
+      kept.set(i, isContainer && Modifier.isFinal(fields.get(i).getModifiers()));
+    }
     if (Stream.of(type.getDeclaredConstructors()).noneMatch(it -> it.getParameterCount() == 0)) {
       skipped = new SkippedInitializers(type, fields, access);
       return;
     }
     try {
-      Refills.ofClass(members, fields, access.get(access.create(access.absent())));
+      Refills.ofClass(members, fields, access.get(access.create(access.absent())), kept);
       hasRefills = members.stream().anyMatch(member -> member.shape() instanceof RefilledShape);
     } catch (JsonException unusable) {
       // The first snapshot with such an object reports that.
@@ -94,34 +123,63 @@ final class ObjectShape implements Shape {
     return access.get(object);
   }
 
+  /// The members for an object with these fields.
+  List<Member> membersFor(@Nullable Object[] values, Visit visit) {
+    return hasRefills && !visit.isCopy
+        ? Refills.withoutReplacedViews(members, values, visit)
+        : members;
+  }
+
   @Override
   public void write(Object value, JsonOutput out) throws IOException {
+    write(value, null, out);
+  }
+
+  /// @param ofOriginal the members for the object that this one is a copy of, if it is one
+  @SuppressWarnings("ReferenceEquality")
+  void write(Object value, @Nullable List<Member> ofOriginal, JsonOutput out) throws IOException {
     @Nullable Object[] values = values(value, out.visit);
+    List<Member> actual = ofOriginal == null ? membersFor(values, out.visit) : ofOriginal;
     long start = out.length();
     long references = out.references();
+    String outer = out.visit.location;
     out.open('{');
+    if (singleton != null && !isRecord && singleton.has(values) && singleton.instance() != value) {
+      markCopy("", out);
+    }
     for (int i = 0; i < values.length; i++) {
-      Member member = members.get(i);
+      Member member = actual.get(i);
       try {
+        if (actual != members && member != members.get(i)) {
+          markCopy(member.name(), out);
+        }
+        out.visit.location = member.location();
         out.name(member.field());
         out.value(member.shape(), values[i]);
       } catch (JsonException problem) {
         throw problem.in(member.location());
       }
     }
+    out.visit.location = outer;
     out.unknownComponentsOf(value);
     out.close('}');
     if (isRecord && out.dialect() == Dialect.STATE && out.length() > ReadBack.MAX_BYTES) {
       if (out.length() - start > ReadBack.MAX_BYTES || out.references() > references) {
-        ReadBack.tryConstructor(access, type, members, values);
+        ReadBack.tryConstructor(access, type, actual, values);
       }
     }
+  }
+
+  private static void markCopy(String field, JsonOutput out) throws JsonException {
+    out.name(field + COPY);
+    out.literal("false");
   }
 
   @Override
   public Object read(JsonInput in) throws IOException {
     StringBuilder unknown = in.reportsUnknown() ? new StringBuilder() : null;
-    @Nullable Object[] values = readFields(in, unknown);
+    Set<String> copies = singleton != null || hasRefills ? new HashSet<>() : null;
+    @Nullable Object[] values = readFields(in, unknown, copies);
     for (int i = 0; isRecord && i < values.length; i++) {
       if (values[i] == Members.Mark.ABSENT
           && members.get(i).shape() instanceof OptionalShape optional) {
@@ -132,7 +190,10 @@ final class ObjectShape implements Shape {
       return ReadBack.DROPPED;
     }
     if (skipped != null) {
-      skipped.complete(members, values);
+      skipped.complete(members, values, in);
+    }
+    if (singleton != null && singleton.has(values) && copies != null && copies.isEmpty()) {
+      return singleton.instance();
     }
     if (hasRefills) {
       return createAndFill(values);
@@ -165,7 +226,7 @@ final class ObjectShape implements Shape {
 
   /// Reads a whole state. The collections are filled after the other fields are set.
   Object readInto(Object initial, JsonInput in) throws IOException {
-    @Nullable Object[] read = readFields(in, null);
+    @Nullable Object[] read = readFields(in, null, new HashSet<>());
     if (in.isTrial && ReadBack.anyDropped(read)) {
       return ReadBack.DROPPED;
     }
@@ -190,9 +251,10 @@ final class ObjectShape implements Shape {
   public long digest(Object value, Digest digest) throws JsonException {
     @Nullable Object[] values = values(value, digest.visit);
     digest.visit.descend();
+    List<Member> actual = membersFor(values, digest.visit);
     long sum = 0;
     for (int i = 0; i < values.length; i++) {
-      sum += digest.field(members.get(i), values[i]);
+      sum += digest.field(actual.get(i), values[i]);
     }
     digest.visit.ascend();
     return Digest.mix('{', sum);
@@ -216,8 +278,8 @@ final class ObjectShape implements Shape {
             .in(members.get(i).location());
       }
     }
-    if (hasRefills) {
-      Refills.requireViews(members, values, visit);
+    if (!kept.isEmpty() && !visit.isCopy) {
+      Refills.requireNoOtherViews(members, values, kept, visit);
     }
     return values;
   }
@@ -229,7 +291,9 @@ final class ObjectShape implements Shape {
   }
 
   /// @param unknown collects the fields of a row that the type does not have; null to skip them
-  private @Nullable Object[] readFields(JsonInput in, @Nullable StringBuilder unknown)
+  /// @param copies collects what is marked with [#COPY]; null if the type has no such marks
+  private @Nullable Object[] readFields(
+      JsonInput in, @Nullable StringBuilder unknown, @Nullable Set<String> copies)
       throws IOException {
     @Nullable Object[] values = access.absent();
     String added = null;
@@ -239,6 +303,9 @@ final class ObjectShape implements Shape {
       String name = likely < values.length ? in.name(members.get(likely).field()) : in.name();
       int index = indexes.getOrDefault(name, UNKNOWN);
       if (index < 0) {
+        if (copies != null && name.endsWith(COPY)) {
+          copies.add(name);
+        }
         if (in.dialect() != Dialect.ROW) {
           String skipped = skipUnknown(name, in);
           added = added == null ? skipped : added;
@@ -256,7 +323,7 @@ final class ObjectShape implements Shape {
         throw new JsonException("the field appears twice").in(member.location());
       }
       try {
-        values[index] = in.value(member.shape());
+        values[index] = in.value(storedShape(member, copies));
       } catch (JsonException problem) {
         throw problem.in(member.location());
       }
@@ -265,6 +332,14 @@ final class ObjectShape implements Shape {
       throw unknownField(added); // it may have been renamed
     }
     return values;
+  }
+
+  private static Shape storedShape(Member member, @Nullable Set<String> copies) {
+    return member.shape() instanceof RefilledShape refilled
+            && copies != null
+            && copies.contains(member.name() + COPY)
+        ? refilled.ordinary()
+        : member.shape();
   }
 
   /// Ignoring a value that another node understands would let the replicas diverge, so only a

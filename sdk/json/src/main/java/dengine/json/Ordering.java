@@ -18,7 +18,7 @@ final class Ordering {
   private Ordering() {}
 
   /// @param restored a collection like the one that a restore would fill
-  static void requireIntact(Object value, Object restored) throws JsonException {
+  static void requireIntact(Object value, Object restored, Visit visit) throws JsonException {
     boolean isHeap = value instanceof PriorityQueue || value instanceof PriorityBlockingQueue;
     if (!isHeap && !(value instanceof SortedSet) && !(value instanceof SortedMap)) {
       return;
@@ -35,9 +35,17 @@ final class Ordering {
     }
     Comparator<?> other = Containers.comparator(restored);
     Comparator<?> own = Containers.comparator(value);
-    if (!Objects.equals(other, own)
-        && (SortKeys.differ(own, other, keys) || (!isHeap && !agrees(keys, other)))) {
+    if (Objects.equals(other, own)) {
+      return;
+    }
+    if (SortKeys.differ(own, other, keys)) {
       throw HiddenSettings.lost("the comparator", value);
+    }
+    if (!isHeap && !agrees(keys, other)) {
+      if (!SortKeys.mayLookUpState(other)) {
+        throw HiddenSettings.lost("the comparator", value);
+      }
+      visit.doubt("it is restored with the comparator of its initializer, which may differ");
     }
   }
 

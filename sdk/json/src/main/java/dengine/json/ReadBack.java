@@ -106,7 +106,9 @@ final class ReadBack {
     try {
       var unused = create(access, members, values, arguments);
     } catch (JsonException failure) {
-      if (!(failure.getCause() instanceof UnsupportedOperationException)) {
+      // These may be due to the views, which a restore would not pass.
+      if (!(failure.getCause() instanceof UnsupportedOperationException
+          || failure.getCause() instanceof ClassCastException)) {
         throw failure;
       }
     }
@@ -158,6 +160,7 @@ final class ReadBack {
       boolean hashed =
           container != null
               && !(container.keys() instanceof ScalarShape)
+              && Containers.comparator(container.sample()) == null
               && (container.sample() instanceof Map || container.sample() instanceof Set);
       this.keys = hashed && container != null ? container.keys() : null;
     }

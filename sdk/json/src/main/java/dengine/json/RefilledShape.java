@@ -26,10 +26,13 @@ record RefilledShape(SharedShape ordinary, ContainerShape initial, @Nullable Vie
     }
 
     /// Which of an object's fields a value shows; null if it shows none.
-    @SuppressWarnings("ReferenceEquality") // a map always returns the same views
     static @Nullable View of(@Nullable Object value, @Nullable Object[] fields, Visit visit) {
-      Object backing = value == null ? null : visit.backing(value);
-      for (int i = 0; backing != null && i < fields.length; i++) {
+      return value == null ? null : of(value, visit.backing(value), fields, visit);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a map always returns the same views
+    static @Nullable View of(Object value, Object backing, @Nullable Object[] fields, Visit visit) {
+      for (int i = 0; i < fields.length; i++) {
         Object other = fields[i];
         if (other == null || other == value || !Containers.canRefill(other)) {
           continue;

@@ -2,11 +2,14 @@ package dengine.json;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -29,12 +32,20 @@ final class Refills {
 
   /// Changes the members of a class in the state. Only a final field is restored in place, and only
   /// if a new collection would not do, because the others may share their collections.
+  ///
+  /// @param viewed gets the fields of which an initializer creates a view
   static void ofClass(
-      List<ObjectShape.Member> members, List<Field> fields, @Nullable Object[] initial) {
+      List<ObjectShape.Member> members,
+      List<Field> fields,
+      @Nullable Object[] initial,
+      BitSet viewed) {
     Visit visit = new Visit(Dialect.STATE);
     IntPredicate isFinal = field -> Modifier.isFinal(fields.get(field).getModifiers());
     for (int i = 0; i < initial.length; i++) {
       RefilledShape.View view = viewIn(initial, i, visit);
+      if (view != null) {
+        viewed.set(view.field());
+      }
       if (view != null && isFinal.test(i) && isFinal.test(view.field())) {
         refill(members, initial, i, view);
         refill(members, initial, view.field(), null);
@@ -63,9 +74,11 @@ final class Refills {
       return false;
     }
     Digest digest = new Digest(Dialect.STATE, Long.MAX_VALUE);
+    AtomicBoolean isDoubtful = new AtomicBoolean();
+    digest.visit.doubts = (field, reason) -> isDoubtful.set(true);
     try {
       var unused = digest.finish(digest.part(member.shape(), initial));
-      return false;
+      return isDoubtful.get();
     } catch (JsonException notRestorable) {
       return true;
     }
@@ -81,24 +94,42 @@ final class Refills {
         && shared.content() instanceof ContainerShape container) {
       var into = container.restoredInto(Objects.requireNonNull(initial[field]));
       var shape = new RefilledShape(shared, into, view);
-      members.set(
-          field,
-          new ObjectShape.Member(member.field(), member.nameHash(), member.location(), shape));
+      members.set(field, member.withShape(shape));
     }
   }
 
-  /// Fails if a field no longer holds the view that its initializer creates.
-  static void requireViews(List<ObjectShape.Member> members, @Nullable Object[] values, Visit visit)
-      throws JsonException {
-    for (int i = 0; i < values.length && !visit.isCopy; i++) {
+  /// The members for one object. A field that no longer holds the view that its initializer creates
+  /// is like any other field.
+  static List<ObjectShape.Member> withoutReplacedViews(
+      List<ObjectShape.Member> members, @Nullable Object[] values, Visit visit) {
+    List<ObjectShape.Member> actual = members;
+    for (int i = 0; i < values.length; i++) {
       if (members.get(i).shape() instanceof RefilledShape refilled
           && refilled.view() != null
           && !refilled.view().equals(RefilledShape.View.of(values[i], values, visit))) {
-        throw new JsonException(
-                ("it would be restored as a view of %s, which it no longer is; initialize it"
-                        + " with a copy, or make both final")
-                    .formatted(members.get(refilled.view().field()).name()))
-            .in(members.get(i).location());
+        actual = new ArrayList<>(actual);
+        actual.set(i, members.get(i).withShape(refilled.ordinary()));
+      }
+    }
+    return actual;
+  }
+
+  /// Fails if an object has a view of one of its own collections that would be restored as a copy.
+  /// There is no reason to keep both unless the collection changes.
+  ///
+  /// @param kept the fields that keep their collection
+  static void requireNoOtherViews(
+      List<ObjectShape.Member> members, @Nullable Object[] values, BitSet kept, Visit visit)
+      throws JsonException {
+    for (int i = 0; i < values.length; i++) {
+      Object value = values[i];
+      if (value != null
+          && Wrappers.isWrapper(value)
+          && !(members.get(i).shape() instanceof RefilledShape)) {
+        RefilledShape.View view = RefilledShape.View.of(value, values, visit);
+        if (view != null && kept.get(view.field())) {
+          throw Containers.isViewed(value).in(members.get(i).location());
+        }
       }
     }
   }

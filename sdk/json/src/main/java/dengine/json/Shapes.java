@@ -121,11 +121,16 @@ final class Shapes {
       return container(type, raw);
     }
     if (raw.isRecord() || isDataClass(raw)) {
-      return declare(type, object(type, raw));
+      ObjectShape shape = object(type, raw);
+      if (dialect == Dialect.STATE && raw.isRecord() && shape.members().isEmpty()) {
+        shape.useSingleton();
+      }
+      return declare(type, shape);
     }
     if (dialect == Dialect.STATE && isPlainClass(raw)) {
       ObjectShape shape = object(type, raw);
       requireConstructible(type, raw);
+      shape.useSingleton();
       shape.useInitializers(storedFields(raw));
       return declare(type, shape);
     }
@@ -279,7 +284,7 @@ final class Shapes {
     }
   }
 
-  private static Stream<Field> fields(@Nullable Class<?> type) {
+  static Stream<Field> fields(@Nullable Class<?> type) {
     return type == null
         ? Stream.empty()
         : Stream.concat(

@@ -1,162 +1,170 @@
 package dengine.json;
 
+import dengine.json.ConstructorCode.ClassName;
+import dengine.json.ConstructorCode.Instruction;
+import dengine.json.ConstructorCode.Member;
+import java.io.IOException;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
-import java.lang.reflect.Parameter;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Stream;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Supplies the fields that a snapshot lacks, for a class without a constructor that has no
 /// parameters. Such an object is restored without running its initializers, so a field that a later
-/// release has added would be null.
+/// release has added would be null here, but not on a node that creates the object from the log.
 ///
-/// This class runs the constructors on a throwaway instance, and takes the missing fields from
-/// that. It passes the stored values once and neutral ones once, to find out whether a field
-/// depends on the arguments. Thread-safe.
+/// The constructors cannot be run, because their arguments are unknown. This class evaluates only
+/// the field's own initializer, if that consists of constants. Thread-safe.
 final class SkippedInitializers {
-  private enum Arguments {
-    /// Zeros and empty values.
-    NEUTRAL,
-    /// The stored values, except for objects that the constructor could change.
-    COPIES,
-    /// Those objects too, as a last resort.
-    STORED
-  }
+  /// The static methods whose result depends only on their arguments.
+  private static final Pattern FACTORIES =
+      Pattern.compile(
+          "java/util/Collections\\.\\w+|(java|kotlin)/.*\\.(of\\w*|\\w+Of|empty\\w*|newKeySet)");
+
+  /// What the instructions from `iconst_m1` to `dconst_1` push.
+  private static final List<Object> CONSTANTS =
+      List.of(-1, 0, 1, 2, 3, 4, 5, 0L, 1L, 0f, 1f, 2f, 0d, 1d);
+
+  private static final int ICONST_M1 = 0x02;
+  private static final int DUP = 0x59;
+  private static final int NEW = 0xbb;
+  private static final int NEWARRAY = 0xbc;
+  private static final int ANEWARRAY = 0xbd;
+  private static final int CHECKCAST = 0xc0;
 
   private final Class<?> type;
   private final List<Field> fields;
   private final Members access;
-  private final List<Constructor<?>> constructors;
+  private final @Nullable DataClass withDefaults;
+  private final Map<Field, List<Instruction>> initializers = new ConcurrentHashMap<>();
 
   SkippedInitializers(Class<?> type, List<Field> fields, Members access) {
     this.type = type;
     this.fields = fields;
     this.access = access;
-    List<Constructor<?>> all =
-        Stream.of(type.getDeclaredConstructors()).filter(Constructor::trySetAccessible).toList();
-    List<Constructor<?>> withDefaults = all.stream().filter(it -> masks(it) > 0).toList();
-    this.constructors =
-        withDefaults.isEmpty()
-            ? all.stream().filter(it -> !it.isSynthetic()).toList()
-            : withDefaults;
+    this.withDefaults = DataClass.withDefaults(type, fields);
   }
 
-  /// The number of bit masks with which Kotlin marks the absent arguments of a constructor.
-  private static int masks(Constructor<?> constructor) {
-    Class<?>[] parameters = constructor.getParameterTypes();
-    int count = parameters.length;
-    return count > 2
-            && parameters[count - 1].getName().equals(DataClass.MARKER)
-            && parameters[count - 2] == int.class
-        ? (count - 1 + Integer.SIZE) / (Integer.SIZE + 1)
-        : 0;
-  }
-
-  /// Replaces the absent values.
-  void complete(List<ObjectShape.Member> members, @Nullable Object[] values) throws JsonException {
-    if (Stream.of(values).noneMatch(value -> value == Members.Mark.ABSENT)) {
-      return;
-    }
-    List<@Nullable Object[]> samples = new ArrayList<>();
-    for (Constructor<?> constructor : constructors) {
-      sample(constructor, values, Arguments.COPIES, samples);
-      sample(constructor, values, Arguments.NEUTRAL, samples);
-    }
-    for (int i = 0; samples.isEmpty() && i < constructors.size(); i++) {
-      sample(constructors.get(i), values, Arguments.STORED, samples);
-    }
+  /// Replaces the absent values that are known, and reports the others.
+  void complete(List<ObjectShape.Member> members, @Nullable Object[] values, JsonInput in)
+      throws JsonException {
+    @Nullable Object[] defaults = null;
     for (int i = 0; i < values.length; i++) {
       if (values[i] == Members.Mark.ABSENT) {
-        values[i] = initialValue(members.get(i), i, samples);
+        defaults = defaults == null ? defaultArguments(values) : defaults;
+        values[i] = defaults[i] == Members.Mark.ABSENT ? initialValue(fields.get(i)) : defaults[i];
+      }
+      if (values[i] == Members.Mark.ABSENT) {
+        in.leftEmpty.accept(members.get(i).location());
       }
     }
   }
 
-  private @Nullable Object initialValue(
-      ObjectShape.Member member, int field, List<@Nullable Object[]> samples) throws JsonException {
-    Set<Long> hashes = new HashSet<>();
-    for (@Nullable Object[] sample : samples) {
-      hashes.add(new Digest(Dialect.STATE, Long.MAX_VALUE).field(member, sample[field]));
-    }
-    if (hashes.size() == 1) {
-      return samples.get(0)[field];
-    }
-    throw new JsonException(
-            ("the snapshot lacks this field, and its initial value is unknown; give %s a"
-                    + " constructor without parameters, which may be private")
-                .formatted(type.getName()))
-        .in(member.location());
-  }
-
-  /// Adds the fields of a new instance to the samples, unless the constructor rejects the
-  /// arguments.
-  private void sample(
-      Constructor<?> constructor,
-      @Nullable Object[] stored,
-      Arguments kind,
-      List<@Nullable Object[]> samples)
-      throws JsonException {
-    Parameter[] parameters = constructor.getParameters();
-    int masks = masks(constructor);
-    int count = masks == 0 ? parameters.length : parameters.length - masks - 1;
-    @Nullable Object[] arguments = new Object[parameters.length];
-    int[] absent = new int[masks];
-    Set<Integer> used = new HashSet<>();
-    for (int i = 0; i < count; i++) {
-      int field = fieldOf(parameters[i], used);
-      Object value = field < 0 ? Members.Mark.ABSENT : stored[field];
-      if (value == Members.Mark.ABSENT && masks > 0) {
-        absent[i / Integer.SIZE] |= 1 << (i % Integer.SIZE);
-      }
-      arguments[i] = argument(parameters[i].getType(), value, kind);
-    }
-    for (int i = 0; i < masks; i++) {
-      arguments[count + i] = absent[i];
-    }
+  /// The properties of a Kotlin data class are the arguments of its constructor, so that can run.
+  private @Nullable Object[] defaultArguments(@Nullable Object[] stored) throws JsonException {
     try {
-      samples.add(access.get(constructor.newInstance(arguments)));
+      return withDefaults == null ? access.absent() : access.get(withDefaults.create(stored));
     } catch (ReflectiveOperationException rejected) {
-      // Another attempt may succeed. Otherwise the missing field is reported.
+      return access.absent();
     }
   }
 
-  /// The field with the parameter's name, or else the next one of its type; -1 if there is none.
-  private int fieldOf(Parameter parameter, Set<Integer> used) {
-    for (int i = 0; i < fields.size(); i++) {
-      Field field = fields.get(i);
-      boolean named = !parameter.isNamePresent() || field.getName().equals(parameter.getName());
-      if (named && field.getType() == parameter.getType() && used.add(i)) {
-        return i;
+  private @Nullable Object initialValue(Field field) {
+    List<Instruction> code = initializers.computeIfAbsent(field, SkippedInitializers::initializer);
+    List<@Nullable Object> stack = new ArrayList<>();
+    try {
+      for (Instruction instruction : code) {
+        if (!execute(instruction, field.getType(), stack)) {
+          return Members.Mark.ABSENT;
+        }
       }
+      return stack.size() == 1 ? narrow(stack.get(0), field.getType()) : Members.Mark.ABSENT;
+    } catch (ReflectiveOperationException | RuntimeException unknown) {
+      return Members.Mark.ABSENT;
     }
-    return -1;
   }
 
-  private static @Nullable Object argument(Class<?> type, @Nullable Object stored, Arguments kind) {
-    boolean isNeutral = kind == Arguments.NEUTRAL;
-    ScalarShape scalar = Scalars.of(type);
-    Object zero = scalar == null ? null : scalar.zero();
-    if (stored == Members.Mark.ABSENT || stored == null) {
-      return type.isPrimitive() || (stored != null && kind == Arguments.STORED) ? zero : null;
+  private static List<Instruction> initializer(Field field) {
+    try {
+      return ConstructorCode.assignedTo(field.getDeclaringClass(), field.getName());
+    } catch (IOException | RuntimeException unreadable) {
+      return ConstructorCode.UNKNOWN;
     }
-    if (scalar != null || type.isEnum() || type.isRecord() || DataClass.is(type)) {
-      return isNeutral && zero != null ? zero : stored;
+  }
+
+  /// Returns false for an instruction whose result may not always be the same.
+  private boolean execute(Instruction instruction, Class<?> target, List<@Nullable Object> stack)
+      throws ReflectiveOperationException {
+    int opcode = instruction.opcode();
+    if (instruction.operand() instanceof Member member) {
+      return use(opcode, member, stack);
     }
-    Object copy = null;
-    if (stored instanceof Map<?, ?> map) {
-      copy = new LinkedHashMap<>(isNeutral ? Map.of() : map);
-    } else if (stored instanceof Collection<?> all) {
-      Collection<?> elements = isNeutral ? List.of() : all;
-      copy = stored instanceof Set ? new LinkedHashSet<>(elements) : new ArrayList<>(elements);
+    if (instruction.operand() instanceof ClassName literal) {
+      return stack.add(load(literal.name()));
     }
-    return type.isInstance(copy) ? copy : kind == Arguments.STORED ? stored : null;
+    if (opcode == NEWARRAY || opcode == ANEWARRAY) {
+      return target.isArray()
+          && stack.remove(stack.size() - 1) instanceof Integer length
+          && stack.add(Array.newInstance(target.getComponentType(), length));
+    }
+    if (instruction.operand() != null) {
+      return stack.add(instruction.operand());
+    }
+    if (opcode >= ICONST_M1 && opcode < ICONST_M1 + CONSTANTS.size()) {
+      return stack.add(CONSTANTS.get(opcode - ICONST_M1));
+    }
+    return opcode == NEW || opcode == DUP || opcode == CHECKCAST; // the constructor adds the object
+  }
+
+  private boolean use(int opcode, Member member, List<@Nullable Object> stack)
+      throws ReflectiveOperationException {
+    Class<?> owner = load(member.owner());
+    if (opcode == ConstructorCode.GETSTATIC) {
+      Field constant = owner.getDeclaredField(member.name());
+      return Modifier.isFinal(constant.getModifiers())
+          && constant.trySetAccessible()
+          && stack.add(constant.get(null));
+    }
+    Class<?>[] parameters =
+        MethodType.fromMethodDescriptorString(member.descriptor(), type.getClassLoader())
+            .parameterArray();
+    @Nullable Object[] arguments = new Object[parameters.length];
+    for (int i = parameters.length - 1; i >= 0; i--) {
+      arguments[i] = narrow(stack.remove(stack.size() - 1), parameters[i]);
+    }
+    if (member.name().equals("<init>")) {
+      Constructor<?> constructor = owner.getDeclaredConstructor(parameters);
+      return constructor.trySetAccessible() && stack.add(constructor.newInstance(arguments));
+    }
+    return FACTORIES.matcher(member.owner() + "." + member.name()).matches()
+        && stack.add(owner.getMethod(member.name(), parameters).invoke(null, arguments));
+  }
+
+  private Class<?> load(String name) throws ClassNotFoundException {
+    return Class.forName(name.replace('/', '.'), false, type.getClassLoader());
+  }
+
+  /// The JVM has the smaller primitive types as `int`.
+  private static @Nullable Object narrow(@Nullable Object value, Class<?> type) {
+    if (!(value instanceof Integer number)) {
+      return value;
+    }
+    if (type == boolean.class) {
+      return number != 0;
+    }
+    if (type == char.class) {
+      return (char) number.intValue();
+    }
+    if (type == byte.class) {
+      return number.byteValue();
+    }
+    return type == short.class ? (Object) number.shortValue() : number;
   }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.ObjectOutputStream;
 import java.io.OutputStream;
 import java.io.Serializable;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -13,6 +14,7 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the functions that were passed to `Comparator.comparing` and its relatives. All of those
@@ -44,6 +46,18 @@ final class SortKeys extends ObjectOutputStream {
       return these.size() != those.size();
     } catch (IOException | RuntimeException unknown) {
       return false;
+    }
+  }
+
+  /// Whether a comparator refers to an object, such as the empty state that it was created for.
+  static boolean mayLookUpState(@Nullable Comparator<?> comparator) {
+    try {
+      return of(comparator).stream()
+          .flatMap(function -> Stream.of(function.getClass().getDeclaredFields()))
+          .filter(field -> !Modifier.isStatic(field.getModifiers()))
+          .anyMatch(field -> !field.getType().isEnum() && Scalars.of(field.getType()) == null);
+    } catch (IOException | RuntimeException unknown) {
+      return true;
     }
   }
 

@@ -1,6 +1,7 @@
 package dengine.json;
 
 import java.util.IdentityHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -15,16 +16,29 @@ final class Visit {
   /// Stands for a mutable object that is being visited, or that may not be shared.
   private static final Earlier EXCLUSIVE = new Earlier(new Object(), 0, 0);
 
+  static final String SHARES =
+      "it shares its contents with another collection, and they are restored as separate copies;"
+          + " if commands change them, store a copy, or create the view when it is needed";
+
   private final int maxDepth;
   private @Nullable IdentityHashMap<Object, Earlier> seen;
 
-  /// The collections behind unmodifiable wrappers, to which nothing else may refer.
+  /// The collections behind wrappers, each with its wrapper.
   private @Nullable IdentityHashMap<Object, Object> viewed;
 
   private @Nullable Wrappers wrappers;
 
   /// The collections that the initializers of the state have created.
   Predicate<Object> isInitial = container -> false;
+
+  /// Those of them that commands have changed, so that a copy cannot stand in for a view of one.
+  @Nullable Object[] changing = {};
+
+  /// See [JsonState.Listener#doubt].
+  BiConsumer<String, String> doubts = (field, reason) -> {};
+
+  /// The field that is being written.
+  String location = "";
 
   /// Whether this is a copy of the state, whose collections need only have the right contents.
   boolean isCopy;
@@ -48,7 +62,7 @@ final class Visit {
   void mutable(Object value) throws JsonException {
     mutables++;
     if (viewed != null && viewed.containsKey(value)) {
-      throw Containers.isViewed(value);
+      doubt(SHARES);
     }
     if (seen != null && seen.putIfAbsent(value, EXCLUSIVE) != null) {
       throw shared(value);
@@ -64,15 +78,18 @@ final class Visit {
     return wrappers.backing(value);
   }
 
-  /// Fails if the state can reach a wrapper's collection in another way.
-  void wrapped(Object wrapper, Object backing) throws JsonException {
-    if (seen != null && seen.containsKey(backing)) {
-      throw Containers.isViewed(wrapper);
-    }
+  /// Reports what may or may not behave differently after a restore.
+  void doubt(String reason) {
+    doubts.accept(location, reason);
+  }
+
+  /// Reports it if the state can reach a wrapper's collection in another way.
+  void wrapped(Object wrapper, Object backing) {
     viewed = viewed == null ? new IdentityHashMap<>() : viewed;
     Object other = viewed.put(backing, wrapper);
-    if (other != null && !(Containers.isImmutable(wrapper) && Containers.isImmutable(other))) {
-      throw Containers.isViewed(wrapper);
+    if ((seen != null && seen.containsKey(backing))
+        || (other != null && !(Containers.isImmutable(wrapper) && Containers.isImmutable(other)))) {
+      doubt(SHARES);
     }
   }
 

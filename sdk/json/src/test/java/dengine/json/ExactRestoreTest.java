@@ -49,7 +49,8 @@ final class ExactRestoreTest {
     S state = json.create();
     change.accept(state);
     S copy = json.read(new ByteArrayInputStream(saved(json, state)));
-    assertThat(json.hashFields(copy, false)).isEqualTo(json.hashFields(state, false));
+    assertThat(json.hashFields(copy, false, Integer.MAX_VALUE))
+        .isEqualTo(json.hashFields(state, false, Integer.MAX_VALUE));
     return copy;
   }
 
@@ -111,6 +112,21 @@ final class ExactRestoreTest {
     int adds;
   }
 
+  static final class Shelf {
+    final List<String> books;
+    final List<String> shown;
+
+    Shelf(int size) {
+      books = new ArrayList<>(size);
+      shown = Collections.unmodifiableList(books);
+    }
+  }
+
+  static final class Rack {
+    List<String> books = new ArrayList<>();
+    List<String> shown = Collections.unmodifiableList(books);
+  }
+
   static final class Loose {
     final List<String> names = new ArrayList<>();
     final Map<String, Collection<String>> lists = new TreeMap<>();
@@ -122,16 +138,33 @@ final class ExactRestoreTest {
     final Set<String> ranked = new TreeSet<>(Comparator.comparing(ranks::get));
     Set<String> sorted = new TreeSet<>(Comparator.comparingInt(String::length));
     Queue<String> replaced = new ArrayBlockingQueue<>(2);
+    final List<Shelf> shelves = new ArrayList<>();
+    final List<Rack> racks = new ArrayList<>();
+    final List<Set<String>> sets = new ArrayList<>();
+
+    void show(Collection<String> view) {
+      lists.put("", view);
+      names.add("ann");
+      ranks.put("ann", 1);
+    }
   }
 
   static Stream<Arguments> inexact() {
     return Stream.of(
-        row("lists", "shares", it -> it.lists.put("", Collections.unmodifiableList(it.names))),
-        row("lists", "shares", it -> it.lists.put("", Collections.synchronizedList(it.names))),
+        row("lists", "shares", it -> it.show(Collections.unmodifiableList(it.names))),
+        row("lists", "shares", it -> it.show(Collections.synchronizedList(it.names))),
         row(
             "lists",
             "shares",
-            it -> it.lists.put("", Collections.unmodifiableList(it.names.subList(0, 0)))),
+            it -> it.show(Collections.unmodifiableCollection(it.ranks.keySet()))),
+        row("shelves", "shares", it -> it.shelves.add(new Shelf(4))),
+        row("racks", "shares", it -> it.racks.add(new Rack())),
+        row(
+            "sets",
+            "ordering",
+            it ->
+                it.sets.add(
+                    Collections.unmodifiableSet(new TreeSet<>(String.CASE_INSENSITIVE_ORDER)))),
         row("queues", "capacity", it -> it.queues.put("", new LinkedBlockingQueue<>(5))),
         row(
             "queues",
@@ -278,33 +311,84 @@ final class ExactRestoreTest {
     assertThat(loose.lists.get("k2998")).containsExactly("x");
   }
 
-  static final class Account {
-    final String name;
-    final String greeting;
-    final List<String> notes = new ArrayList<>();
-    int limit = 5;
-
-    Account(String name) {
-      this.name = name;
-      this.greeting = "Dear " + name;
-    }
+  static Stream<Arguments> doubtful() {
+    List<String> items = new ArrayList<>(List.of("bb", "a"));
+    Set<String> byLength = new TreeSet<>(Comparator.comparingInt(String::length));
+    byLength.addAll(items);
+    return Stream.of(
+        row("lists", "shares", it -> it.show(Collections.unmodifiableList(items.subList(0, 1)))),
+        row(
+            "lists",
+            "shares",
+            it -> it.lists.putAll(Map.of("a", items, "b", Collections.unmodifiableList(items)))),
+        row(
+            "lists",
+            "shares",
+            it -> it.lists.putAll(Map.of("b", items, "a", Collections.unmodifiableList(items)))),
+        row("sets", "comparator", it -> it.sets.add(Collections.unmodifiableSet(byLength))));
   }
 
-  static final class Bank {
-    final List<Account> accounts = new ArrayList<>();
+  @ParameterizedTest
+  @MethodSource("doubtful")
+  void whatMayWellBeRestoredCorrectlyIsSavedAndReported(
+      String field, String doubt, Consumer<Loose> change) throws IOException {
+    List<String> doubts = new ArrayList<>();
+    JsonState<Loose> json =
+        new JsonState<>(
+            Loose::new,
+            new JsonState.Listener() {
+              @Override
+              public void doubt(String location, String reason) {
+                doubts.add(location + ": " + reason);
+              }
+            });
+    Loose original = json.create();
+    change.accept(original);
+
+    Loose copy = json.read(new ByteArrayInputStream(saved(json, original)));
+
+    assertThat(doubts).singleElement().asString().contains("Loose." + field, doubt);
+    assertThat(List.of(copy.lists, copy.sets))
+        .hasToString("" + List.of(original.lists, original.sets));
   }
 
   @Test
-  void aNewFieldGetsItsInitialValueUnlessThatDependsOnArguments() throws IOException {
-    String stored = "{\"name\":\"ada\",\"greeting\":\"Hi\"}";
+  void aViewThatWasReplacedByAnEqualCopyStaysACopy() throws IOException {
+    Board board =
+        restored(
+            Board::new,
+            state -> {
+              state.names.add("ann");
+              state.shown = List.copyOf(state.names);
+            });
+    board.names.add("bob");
 
-    Bank bank = read(Bank::new, "{\"accounts\":[" + stored + "," + stored + "]}");
+    assertThat(board.shown).containsExactly("ann");
+  }
 
-    assertThat(bank.accounts.get(0).limit).isEqualTo(5);
-    assertThat(bank.accounts.get(0).notes).isEmpty();
-    assertThat(bank.accounts.get(0).notes).isNotSameAs(bank.accounts.get(1).notes);
-    assertThatThrownBy(() -> read(Bank::new, "{\"accounts\":[{\"name\":\"ada\"}]}"))
-        .hasMessageContainingAll("Account.greeting", "constructor without parameters");
+  static final class League {
+    final Map<String, Integer> score = new HashMap<>();
+    Set<String> rank = newRank();
+
+    Set<String> newRank() {
+      return new TreeSet<>(
+          Comparator.comparingInt((String name) -> -score.getOrDefault(name, 0))
+              .thenComparing(Comparator.naturalOrder()));
+    }
+  }
+
+  @Test
+  void aNewComparatorThatLooksUpTheStateIsNotJudgedByTheEmptyState() throws IOException {
+    League league =
+        restored(
+            League::new,
+            state -> {
+              state.score.putAll(Map.of("ann", 1, "bob", 2));
+              state.rank = state.newRank();
+              state.rank.addAll(state.score.keySet());
+            });
+
+    assertThat(List.copyOf(league.rank)).containsExactly("bob", "ann");
   }
 
   record Order(String text, List<String> lines) {

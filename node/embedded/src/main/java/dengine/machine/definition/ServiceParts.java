@@ -63,6 +63,9 @@ public final class ServiceParts<S, E, X> {
   public @Nullable ToLongFunction<S> digest;
   public @Nullable UnaryOperator<S> view;
 
+  /// Whether a copy from [#view] is used even if it differs, so that a simulation finds the bug.
+  public boolean alwaysSavesView;
+
   public ServiceParts(String name, Supplier<S> factory, Class<E> events) {
     this.name = Objects.requireNonNull(name, "name");
     this.factory = Objects.requireNonNull(factory, "factory");
@@ -82,6 +85,7 @@ public final class ServiceParts<S, E, X> {
     copy.stateCodec = stateCodec;
     copy.digest = digest;
     copy.view = view;
+    copy.alwaysSavesView = alwaysSavesView;
     copy.tables = tables;
     return copy;
   }

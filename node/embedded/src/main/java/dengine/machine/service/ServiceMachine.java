@@ -9,6 +9,7 @@ import dengine.machine.session.CallerTable;
 import dengine.machine.typed.Callbacks;
 import dengine.machine.typed.MemorySnapshot;
 import dengine.machine.typed.ResultHash;
+import dengine.machine.typed.SnapshotDoubts;
 import dengine.machine.typed.TimedMachine;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -42,8 +43,6 @@ public final class ServiceMachine<S, E>
 
   private static final byte FORMAT = 1;
 
-  /// Hashing this many takes a few milliseconds, once or twice a second.
-  private static final int MAX_HASHED_VALUES = 20_000;
   private static final int MAX_VALUES_FOR_REPLAY = 2_000_000;
 
   /// The same for a rejection and a bug, so that a release may turn one into the other.
@@ -72,11 +71,12 @@ public final class ServiceMachine<S, E>
   private volatile long nextDeadline = Long.MAX_VALUE;
   private volatile boolean comparesState;
 
-  /// Unlike [#history], these are not replicated: a hash of the current call, which includes its
-  /// result, and the sum of such hashes that has yet to be taken.
+  /// Unlike [#history], these are not replicated: a hash of the current call, and the sums of
+  /// such hashes that have yet to be taken, with and without the results.
   private long outcome;
 
   private long outcomes;
+  private long effects;
 
   /// Whether the current batch has moved the consumers back.
   private boolean rewound;
@@ -227,6 +227,7 @@ public final class ServiceMachine<S, E>
     Outcome ended = call(request, function);
     long result = ended instanceof Outcome.Value value ? ResultHash.of(value.value()) : 0;
     outcomes += mix(outcome, result);
+    effects += mix(outcome, 0);
     return ended;
   }
 
@@ -327,26 +328,47 @@ public final class ServiceMachine<S, E>
 
   @Override
   public OptionalLong digest() {
-    long hash = mix(mix(history, timeOfDay.millis()), callers.digest());
-    hash = mix(mix(hash, timers.size()), feed.last());
-    hash = mix(hash, feed.consumers().hashCode());
+    OptionalLong ofState = stateDigest();
+    return ofState.isEmpty() ? ofState : OptionalLong.of(digestWith(ofState.getAsLong()));
+  }
+
+  private OptionalLong stateDigest() {
     if (stateDigest.isEmpty()) {
       stateDigest = hashState();
     }
-    return stateDigest.isEmpty()
-        ? stateDigest
-        : OptionalLong.of(mix(hash, stateDigest.getAsLong()));
+    return stateDigest;
   }
 
+  private long digestWith(long ofState) {
+    long hash = mix(mix(history, timeOfDay.millis()), callers.digest());
+    hash = mix(mix(hash, timers.size()), feed.last());
+    return mix(mix(hash, feed.consumers().hashCode()), ofState);
+  }
+
+  /// A service has a view so that commands never wait for a pass over its large state.
   @Override
   public OptionalLong digestForReplay() {
     OptionalLong digest = digest();
     if (digest.isEmpty() || comparesState) {
       return digest;
     }
+    return savesInBackground() ? OptionalLong.empty() : largeDigest();
+  }
+
+  @Override
+  public OptionalLong defaultDigestForReplay() {
+    OptionalLong small = defaultDigest(StateSnapshots.MAX_HASHED_VALUES);
+    return small.isEmpty() ? largeDigest() : OptionalLong.of(digestWith(small.getAsLong()));
+  }
+
+  private OptionalLong largeDigest() {
+    OptionalLong whole = defaultDigest(MAX_VALUES_FOR_REPLAY);
+    return whole.isEmpty() ? whole : OptionalLong.of(mix(digestWith(0), whole.getAsLong()));
+  }
+
+  private OptionalLong defaultDigest(int maxValues) {
     try {
-      OptionalLong whole = types.state.defaultDigest(state, MAX_VALUES_FOR_REPLAY);
-      return whole.isEmpty() ? whole : OptionalLong.of(mix(digest.getAsLong(), whole.getAsLong()));
+      return types.state.defaultDigest(state, maxValues);
     } catch (IOException unsupported) {
       return OptionalLong.empty(); // the next snapshot reports it
     }
@@ -362,7 +384,7 @@ public final class ServiceMachine<S, E>
       }
     }
     try {
-      OptionalLong digest = types.state.defaultDigest(state, MAX_HASHED_VALUES);
+      OptionalLong digest = types.state.defaultDigest(state, StateSnapshots.MAX_HASHED_VALUES);
       comparesState = digest.isPresent();
       return OptionalLong.of(digest.orElse(0));
     } catch (IOException unsupported) {
@@ -437,17 +459,22 @@ public final class ServiceMachine<S, E>
   }
 
   @Override
-  public StateMachine.View view() throws IOException {
+  public StateMachine.View view(boolean isLast) throws IOException {
     MemorySnapshot own = new MemorySnapshot();
     writeOwn(own);
     List<Timer> pending = List.copyOf(timers.all());
-    StateSnapshots.Captured captured = types.state.capture(state);
+    OptionalLong digest =
+        hasOwnDigest() && savesInBackground() ? stateDigest() : types.state.ownDigest(state);
+    StateSnapshots.Captured captured = types.state.capture(state, digest, isLast);
     return new StateMachine.View() {
       @Override
       public void writeTo(OutputStream out) throws IOException {
         requireDecodable(pending);
         own.writeTo(out);
         captured.writeTo(out);
+        if (isLast) {
+          doubts().requireNone();
+        }
       }
 
       @Override
@@ -460,6 +487,18 @@ public final class ServiceMachine<S, E>
     long taken = outcomes;
     outcomes = 0;
     return taken;
+  }
+
+  @Override
+  public long takeEffects() {
+    long taken = effects;
+    effects = 0;
+    return taken;
+  }
+
+  @Override
+  public SnapshotDoubts doubts() {
+    return types.state.doubts;
   }
 
   @Override

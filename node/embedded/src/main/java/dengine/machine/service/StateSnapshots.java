@@ -4,26 +4,47 @@ import dengine.json.JsonState;
 import dengine.machine.definition.ServiceParts;
 import dengine.machine.typed.Callbacks;
 import dengine.machine.typed.FailureLog;
+import dengine.machine.typed.FieldOutline;
 import dengine.machine.typed.MemorySnapshot;
+import dengine.machine.typed.SnapshotDoubts;
 import dengine.machine.typed.TrialLoad;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Saves and restores the application's part of a service's state. The log is deleted behind a
-/// snapshot, so each one is verified in the background before it is written (rule A12).
-/// Thread-safe.
-final class StateSnapshots<S> {
+/// snapshot, so each one is verified in the background before it is written (rule A12). It fails
+/// only if it is shown to differ from the state. Thread-safe.
+final class StateSnapshots<S> implements JsonState.Listener {
+  /// Hashing this many takes a few milliseconds, once or twice a second.
+  static final int MAX_HASHED_VALUES = 20_000;
+
+  private static final String WRONG_COPY =
+      "the copy from snapshotView differs from the state. It must have every field that is not"
+          + " transient, keep the order of linked collections, and share nothing that commands"
+          + " change";
+
+  final SnapshotDoubts doubts;
+
   private final ServiceParts<S, ?, ?> parts;
   private final @Nullable JsonState<S> json;
   private final FailureLog log;
   private final TrialLoad trials;
+
+  /// The fields that the application's codec is known to leave out.
+  private final Set<String> unsaved = ConcurrentHashMap.newKeySet();
 
   /// Writes a state that was captured earlier.
   interface Captured {
@@ -32,10 +53,27 @@ final class StateSnapshots<S> {
 
   StateSnapshots(ServiceParts<S, ?, ?> parts, FailureLog log) {
     this.parts = parts;
-    this.json =
-        parts.stateCodec == null && parts.tables == null ? new JsonState<>(parts.factory) : null;
     this.log = log;
-    this.trials = new TrialLoad(parts.name);
+    this.doubts = new SnapshotDoubts(parts.name);
+    this.trials = new TrialLoad(doubts);
+    this.json =
+        parts.stateCodec == null && parts.tables == null
+            ? new JsonState<>(parts.factory, this)
+            : null;
+  }
+
+  @Override
+  public void doubt(String field, String reason) {
+    doubts.add(field, reason);
+  }
+
+  @Override
+  public void leftEmpty(String field) {
+    doubts.warnOnce(
+        "field-not-in-snapshot",
+        field,
+        "it is restored as null, 0 or false. If it needs another value, give its class a"
+            + " constructor without parameters, which may be private");
   }
 
   S create() {
@@ -73,69 +111,177 @@ final class StateSnapshots<S> {
         : Callbacks.digest(() -> OptionalLong.of(digest.applyAsLong(state)), log);
   }
 
-  /// Does the part of a snapshot for which commands have to wait.
-  Captured capture(S state) throws IOException {
-    OptionalLong digest = ownDigest(state);
-    MemorySnapshot bytes = new MemorySnapshot();
-    // A digest is the application's own definition of its state.
-    FieldOutline outline = json == null && digest.isEmpty() ? FieldOutline.of(state) : null;
-    S copy =
-        parts.view == null
-            ? null
-            : Objects.requireNonNull(parts.view.apply(state), "snapshotView returned null");
-    if (copy == null || (outline != null && !outline.equals(FieldOutline.of(copy)))) {
-      write(state, bytes);
-      return out -> verifyAndWrite(bytes, digest, outline, out);
-    }
-    Map<String, Long> fields = json == null ? Map.of() : json.hashFields(state, false);
-    return out -> {
-      if (json == null) {
-        write(copy, bytes);
-      } else {
-        json.writeCopy(copy, bytes);
-        // Afterwards, to notice commands that have changed the copy meanwhile.
-        requireSame(fields, json.hashFields(copy, true));
+  /// Does the part of a snapshot for which commands have to wait. With a view, that never goes
+  /// through more of the state than the digest does by which the nodes compare it.
+  ///
+  /// @param digest the application's own, if it has one
+  /// @param isLast whether the node is stopping, so that no command waits
+  Captured capture(S state, OptionalLong digest, boolean isLast) throws IOException {
+    FieldOutline outline = FieldOutline.of(state);
+    if (parts.view != null && !(isLast && json != null)) {
+      S copy = Objects.requireNonNull(parts.view.apply(state), "snapshotView returned null");
+      Captured captured =
+          json == null
+              ? captureEncodable(copy, outline, digest)
+              : captureJson(json, state, copy, outline, digest);
+      if (captured != null) {
+        return captured;
       }
-      verifyAndWrite(bytes, digest, outline, out);
+    }
+    MemorySnapshot bytes = new MemorySnapshot();
+    write(state, bytes);
+    return out -> verifyAndWrite(bytes, digest, outline, null, out);
+  }
+
+  /// Null if the copy cannot stand in for the state.
+  private @Nullable Captured captureEncodable(S copy, FieldOutline outline, OptionalLong digest) {
+    // A digest is the application's own definition of its state.
+    if (digest.isEmpty()) {
+      List<String> differing = new ArrayList<>(outline.differences(FieldOutline.of(copy)));
+      differing.removeAll(unsaved);
+      if (rejectsCopy(differing)) {
+        return null;
+      }
+    }
+    return out -> {
+      MemorySnapshot bytes = new MemorySnapshot();
+      write(copy, bytes);
+      verifyAndWrite(bytes, digest, outline, null, out);
     };
   }
 
-  private static void requireSame(Map<String, Long> state, Map<String, Long> copy)
+  /// Null if the copy cannot stand in for the state.
+  private @Nullable Captured captureJson(
+      JsonState<S> format, S state, S copy, FieldOutline outline, OptionalLong digest)
       throws IOException {
-    for (Map.Entry<String, Long> field : state.entrySet()) {
-      if (!field.getValue().equals(copy.get(field.getKey()))) {
-        throw new IOException(
-            ("%s: the copy from snapshotView differs from the state. It must have every field, keep"
-                    + " the order of linked collections, and share nothing that commands change")
-                .formatted(field.getKey()));
-      }
+    Optional<Map<String, Long>> hashes =
+        parts.digest == null
+            ? format.hashFields(state, false, MAX_HASHED_VALUES)
+            : Optional.empty();
+    if (rejectsCopy(differences(format, copy, outline, hashes))) {
+      return null;
     }
+    if (hashes.isEmpty() && digest.isEmpty()) {
+      doubts.warnOnce(
+          "snapshot-not-verified",
+          "snapshotView",
+          "only the top-level fields of its copy are compared with the state; supply a digest");
+    }
+    JsonState.CopyWriter<S> writer = format.writerOfCopy(state);
+    return out -> {
+      MemorySnapshot bytes = new MemorySnapshot();
+      writer.write(copy, bytes);
+      // Afterwards, to notice commands that have changed the copy meanwhile.
+      List<String> changed = differences(format, copy, outline, hashes);
+      if (!changed.isEmpty()) {
+        throw new IOException(String.join(", ", changed) + ": " + WRONG_COPY);
+      }
+      verifyAndWrite(bytes, digest, outline, copy, out);
+    };
   }
 
+  /// The fields in which a copy differs from the state.
+  ///
+  /// @param hashes of the state's fields, if it is small
+  private List<String> differences(
+      JsonState<S> format, S copy, FieldOutline outline, Optional<Map<String, Long>> hashes)
+      throws IOException {
+    if (hashes.isEmpty()) {
+      FieldOutline ofCopy = FieldOutline.of(copy);
+      return Stream.concat(
+              outline.differences(ofCopy).stream(), outline.orderLostIn(ofCopy).stream())
+          .distinct()
+          .toList();
+    }
+    // The limit only ends the work if commands keep adding to the copy.
+    Map<String, Long> ofCopy =
+        format.hashFields(copy, true, 2 * MAX_HASHED_VALUES).orElse(Map.of());
+    return hashes.get().entrySet().stream()
+        .filter(field -> !field.getValue().equals(ofCopy.get(field.getKey())))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /// The copy may only lack a cache. Saving the state itself is right either way.
+  private boolean rejectsCopy(List<String> differing) {
+    if (differing.isEmpty() || parts.alwaysSavesView) {
+      return false;
+    }
+    doubts.warnOnce(
+        "snapshot-view-ignored",
+        differing.getFirst(),
+        WRONG_COPY + ". Commands wait while the state itself is saved");
+    return true;
+  }
+
+  /// @param copy stands in for the restored state if that is too large to be built
   private void verifyAndWrite(
-      MemorySnapshot bytes, OptionalLong digest, @Nullable FieldOutline outline, OutputStream out)
+      MemorySnapshot bytes,
+      OptionalLong digest,
+      FieldOutline outline,
+      @Nullable S copy,
+      OutputStream out)
       throws IOException {
     Optional<S> loaded;
     try {
       loaded =
           json != null
-              ? json.verify(bytes.reader())
+              ? json.verify(bytes.reader()).or(() -> Optional.ofNullable(copy))
               : trials.fits(bytes.size()) ? Optional.of(read(bytes.reader())) : Optional.empty();
     } catch (IOException | RuntimeException failure) {
       throw new IOException("the saved state cannot be restored: " + failure.getMessage(), failure);
     }
-    if (digest.isPresent() && loaded.isPresent() && !ownDigest(loaded.get()).equals(digest)) {
+    if (loaded.isPresent() && digest.isPresent()) {
+      requireDigest(loaded.get(), digest.getAsLong());
+    } else if (loaded.isPresent() && json == null) {
+      checkFields(loaded.get(), outline, bytes);
+    }
+    bytes.writeTo(out);
+  }
+
+  private void requireDigest(S restored, long digest) throws IOException {
+    long found;
+    try {
+      found = Objects.requireNonNull(parts.digest).applyAsLong(restored);
+    } catch (Throwable bug) {
+      Callbacks.requireSurvivable(bug);
+      doubts.add(
+          "digest", "it throws %s for the restored state".formatted(bug.getClass().getName()));
+      return;
+    }
+    if (found != digest) {
       throw new IOException(
           "the saved state is incomplete: its digest differs once it is restored");
     }
-    if (outline != null && loaded.isPresent()) {
-      Optional<String> lost =
-          outline.lostIn(FieldOutline.of(loaded.get()), FieldOutline.of(create()));
-      if (lost.isPresent()) {
-        throw new IOException(
-            lost.get() + ": stateCodec does not restore this field; save it, or mark it transient");
+  }
+
+  /// A field that is not restored may be a cache, unless the codec itself has saved more.
+  private void checkFields(S restored, FieldOutline outline, MemorySnapshot saved)
+      throws IOException {
+    List<String> lost = outline.lostIn(FieldOutline.of(restored), FieldOutline.of(create()));
+    if (lost.isEmpty()) {
+      return;
+    }
+    String fields = String.join(", ", lost);
+    MemorySnapshot again = new MemorySnapshot();
+    write(restored, again);
+    if (!Arrays.equals(countBytes(saved), countBytes(again))) {
+      throw new IOException(fields + ": stateCodec does not restore all that it saves");
+    }
+    if (unsaved.addAll(lost)) {
+      doubts.add(fields, "stateCodec does not restore this; save it, or mark a cache as transient");
+    }
+  }
+
+  /// How often each value occurs, which does not depend on the order of a hash table.
+  private static long[] countBytes(MemorySnapshot snapshot) throws IOException {
+    long[] counts = new long[1 << Byte.SIZE];
+    InputStream in = snapshot.reader();
+    for (byte[] chunk = in.readNBytes(8192); chunk.length > 0; chunk = in.readNBytes(8192)) {
+      for (byte value : chunk) {
+        counts[Byte.toUnsignedInt(value)]++;
       }
     }
-    bytes.writeTo(out);
+    return counts;
   }
 }

@@ -6,6 +6,7 @@ import dengine.engine.spi.Clock;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
+import dengine.machine.typed.OutcomeRecord.Sums;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -16,7 +17,6 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Records the outcomes of commands before their callers learn them, and checks a replay against
 /// that record (rule A10). Owned by the thread that applies.
@@ -43,17 +43,19 @@ final class OutcomeRecorder {
   private final Clock clock;
   private final FailureLog log;
   private final Supplier<OptionalLong> digests;
+  private final Supplier<OptionalLong> defaultDigests;
   private final TypedApplication application;
   private final byte[] release;
-  private final TreeMap<Long, Long> sums = new TreeMap<>(Map.of(0L, 0L));
+  private final TreeMap<Long, Sums> sums = new TreeMap<>(Map.of(0L, Sums.NONE));
   private long index;
   private long term;
   private long time;
-  private long sum;
+  private Sums sum = Sums.NONE;
   private long digestIndex;
   private long digest;
+  private long sumAtDigest;
 
-  /// The sum when the digest was last taken.
+  /// The sum when the digest was last attempted.
   private long digestedSum;
 
   private long credit = MAX_DIGEST_BURST_NANOS;
@@ -64,17 +66,20 @@ final class OutcomeRecorder {
   private long covered;
 
   /// @param digests never throws
+  /// @param defaultDigests what the digest is if the application supplies none; never throws
   OutcomeRecorder(
       StorageEngine storage,
       Clock clock,
       FailureLog log,
       Supplier<OptionalLong> digests,
+      Supplier<OptionalLong> defaultDigests,
       TypedApplication application) {
     this.application = application;
     this.storage = storage;
     this.clock = clock;
     this.log = log;
     this.digests = digests;
+    this.defaultDigests = defaultDigests;
     byte[] bytes = application.release().getBytes(StandardCharsets.UTF_8);
     this.release = Arrays.copyOf(bytes, Math.min(bytes.length, MAX_RELEASE_BYTES));
     this.creditedAt = clock.nanoTime();
@@ -82,41 +87,44 @@ final class OutcomeRecorder {
 
   /// A batch has been applied.
   ///
-  /// @param outcomes the sum of their hashes; 0 if none of the application's code has run
-  void applied(StateMachine.Batch batch, long outcomes) {
+  /// @param outcomes the sums of their hashes; 0 if none of the application's code has run
+  void applied(StateMachine.Batch batch, Sums outcomes) {
     int last = batch.size() - 1;
     index = batch.index(last);
     term = batch.term(last);
     time = batch.time(last);
-    sum += outcomes;
-    if (!isChecking && (takesDigest() || outcomes != 0)) {
+    sum = sum.plus(outcomes);
+    if (!isChecking && (takesDigest(false) || outcomes.all() != 0)) {
       store();
     }
   }
 
   /// The state is still that after the last batch, and has not changed its version.
-  void idle() {
-    if (takesDigest()) {
+  ///
+  /// @param isFree whether the digest is about to be taken anyway, to compare the nodes
+  void idle(boolean isFree) {
+    if (takesDigest(isFree)) {
       store();
     }
   }
 
-  private boolean takesDigest() {
-    if (sum == digestedSum) {
+  private boolean takesDigest(boolean isFree) {
+    if (sum.all() == digestedSum) {
       return false;
     }
     long now = clock.nanoTime();
     credit = Math.min(MAX_DIGEST_BURST_NANOS, credit + (now - creditedAt) / DIGEST_SHARE);
     creditedAt = now;
-    if (credit <= 0) {
+    if (credit <= 0 && !isFree) {
       return false;
     }
     OptionalLong taken = digests.get();
-    credit -= clock.nanoTime() - now;
-    digestedSum = sum;
+    credit -= isFree ? 0 : clock.nanoTime() - now;
+    digestedSum = sum.all();
     if (taken.isPresent()) {
       digestIndex = index;
       digest = taken.getAsLong();
+      sumAtDigest = sum.all();
     }
     return taken.isPresent();
   }
@@ -146,7 +154,7 @@ final class OutcomeRecorder {
     sums.clear();
     sums.put(index, sum);
     digestIndex = 0;
-    digestedSum = sum;
+    digestedSum = sum.all();
   }
 
   private long newestSnapshot() {
@@ -155,7 +163,7 @@ final class OutcomeRecorder {
 
   /// Whether the application's code has run since the newest snapshot.
   boolean isAheadOfSnapshot() {
-    return !Long.valueOf(sum).equals(sums.get(newestSnapshot()));
+    return !sum.equals(sums.get(newestSnapshot()));
   }
 
   /// An outdated record is safe, so a full disk need not stop the node.
@@ -174,7 +182,8 @@ final class OutcomeRecorder {
             digest,
             clock.wallMillis(),
             application.version(),
-            release);
+            release,
+            new OutcomeRecord.Details(sumAtDigest, application.hasOwnDigest()));
     try {
       Thread.interrupted(); // a handler may have left the flag set, and that would close the file
       storage.meta().setOutcomeRecord(record.encode(storage.meta().incarnation()));
@@ -195,7 +204,7 @@ final class OutcomeRecorder {
             .outcomeRecord()
             .flatMap(bytes -> OutcomeRecord.decode(storage.meta().incarnation(), bytes))
             .filter(it -> it.index() > from)
-            .filter(it -> !Long.valueOf(it.sum()).equals(it.sums().get(from)))
+            .filter(it -> !it.sum().equals(it.sums().get(from)))
             .orElse(null);
     if (stored == null) {
       return;
@@ -206,14 +215,14 @@ final class OutcomeRecorder {
           "event=replay-not-checked detail=\"the log has lost entries that were applied\"");
       return;
     }
-    String difference = difference(stored, replay);
+    String difference = replay(stored, replay).difference();
     if (difference == null) {
       covered = stored.index();
     } else if (isAccepted(stored)) {
       LOG.log(
           System.Logger.Level.WARNING,
           "event=replay-accepted index=%d detail=\"%s\"".formatted(stored.index(), difference));
-      var unused = takesDigest();
+      var unused = takesDigest(false);
       store();
     } else {
       throw new StorageException.Inconsistent(
@@ -226,16 +235,19 @@ final class OutcomeRecorder {
     }
   }
 
-  /// What differs; null if nothing does.
-  private @Nullable String difference(OutcomeRecord stored, ApplicationCode.Replay replay) {
-    Long storedBefore = stored.sums().get(index);
-    long before = sum;
-    OptionalLong state = OptionalLong.empty();
+  private ReplayCheck replay(OutcomeRecord stored, ApplicationCode.Replay replay) {
+    long from = index;
+    Sums before = sum;
+    Sums atDigest = before;
+    OptionalLong own = OptionalLong.empty();
+    OptionalLong byDefault = OptionalLong.empty();
     isChecking = true;
     try {
       if (stored.digestIndex() > index) {
         replay.upTo(stored.digestIndex());
-        state = digests.get();
+        atDigest = sum;
+        own = application.hasOwnDigest() ? digests.get() : own;
+        byDefault = own.equals(OptionalLong.of(stored.digest())) ? byDefault : defaultDigests.get();
       }
       replay.upTo(stored.index());
     } catch (StorageException ofLog) {
@@ -246,26 +258,15 @@ final class OutcomeRecorder {
           failure);
     }
     isChecking = false;
-    if (storedBefore != null && sum - before != stored.sum() - storedBefore) {
-      return "other results, exceptions, timers or events";
-    }
-    if (state.isEmpty()) {
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "event=replay-not-checked detail=\"the state has no digest, so only the outcomes of its"
-              + " commands were compared\"");
-    }
-    if (state.orElse(stored.digest()) == stored.digest()) {
-      return null;
-    }
-    // An application's own digest may change with its version, which must not prevent a rollback.
-    if (stored.version() > application.version() && application.hasOwnDigest()) {
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "event=replay-not-checked detail=\"the recorded digest is from a later version\"");
-      return null;
-    }
-    return "another state";
+    return new ReplayCheck(
+        stored,
+        from,
+        atDigest.minus(before),
+        sum.minus(before),
+        own,
+        byDefault,
+        application.version(),
+        application.hasOwnDigest());
   }
 
   private static boolean isAccepted(OutcomeRecord stored) {
@@ -273,8 +274,8 @@ final class OutcomeRecorder {
   }
 
   private static String advice(OutcomeRecord stored) {
-    return ("Run the release that ran here at %s (%s), and stop it gracefully before you upgrade"
-            + " again. If its snapshots fail, fix that first, without changing a rule.")
+    return ("Run the release that ran here at %s (%s), and let it take a snapshot before you"
+            + " upgrade again. If its snapshots fail, fix that first, without changing a rule.")
         .formatted(
             Instant.ofEpochMilli(stored.wallMillis()).truncatedTo(ChronoUnit.SECONDS),
             new String(stored.release(), StandardCharsets.UTF_8));

@@ -21,10 +21,18 @@ public interface TimedMachine {
   boolean savesInBackground();
 
   /// Captures the state for a snapshot, in place of `SimpleStateMachine.save`.
-  StateMachine.View view() throws IOException;
+  ///
+  /// @param isLast whether it is the snapshot at a graceful stop
+  StateMachine.View view(boolean isLast) throws IOException;
+
+  /// The same instance for all machines of a node.
+  SnapshotDoubts doubts();
 
   /// The sum of the hashes of what the commands and timers have done since the last call.
   long takeOutcomes();
+
+  /// Like [#takeOutcomes], but without their results.
+  long takeEffects();
 
   /// Whether the latest digest covers the application's state.
   boolean comparesState();
@@ -32,6 +40,9 @@ public interface TimedMachine {
   /// The digest for checking a replay. It is taken less often than that for comparing nodes, so it
   /// covers larger states. Empty if it does not cover the state.
   OptionalLong digestForReplay();
+
+  /// What [#digestForReplay] would be if the service had neither its own digest nor a view.
+  OptionalLong defaultDigestForReplay();
 
   /// Whether the application supplies the digest.
   boolean hasOwnDigest();

@@ -2,29 +2,25 @@ package dengine.machine.typed;
 
 import dengine.engine.spi.MemoryBudget;
 import java.lang.ref.WeakReference;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a snapshot in an application's own format can be loaded on trial. Only the
 /// application's code can read it, and that builds a second state. Thread-safe.
 public final class TrialLoad {
-  private static final System.Logger LOG = System.getLogger(FailureLog.class.getName());
-
   /// An assumed limit of how much larger objects are than their serialized form.
   private static final long MAX_EXPANSION = 64;
 
   private static final int FILLER_BYTES = 64 << 10;
 
-  private final String machine;
-  private final AtomicBoolean warned = new AtomicBoolean();
+  private final SnapshotDoubts doubts;
 
   /// Keeps the compiler from removing the allocations that start a collection.
   @SuppressWarnings("UnusedVariable")
   private volatile byte @Nullable [] filler;
 
-  /// @param machine the name of the state machine
-  public TrialLoad(String machine) {
-    this.machine = machine;
+  /// @param doubts logs a trial that is left out
+  public TrialLoad(SnapshotDoubts doubts) {
+    this.doubts = doubts;
   }
 
   /// Whether the heap has room for the state in a snapshot. Logs the first time that it has not.
@@ -35,7 +31,10 @@ public final class TrialLoad {
     awaitYoungCollection();
     boolean fits = hasRoom(snapshotBytes);
     if (!fits) {
-      warn("the heap has no room to load it on trial; give it three times the size of the state");
+      doubts.warnOnce(
+          "snapshot-not-verified",
+          "the heap",
+          "it has no room to load a snapshot on trial; give it three times the size of the state");
     }
     return fits;
   }
@@ -56,13 +55,5 @@ public final class TrialLoad {
       filler = new byte[FILLER_BYTES];
     }
     filler = null;
-  }
-
-  void warn(String why) {
-    if (warned.compareAndSet(false, true)) {
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "event=snapshot-not-verified machine=%s detail=\"%s\"".formatted(machine, why));
-    }
   }
 }

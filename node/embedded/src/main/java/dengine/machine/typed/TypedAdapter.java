@@ -13,12 +13,11 @@ import dengine.machine.Codec;
 import dengine.machine.CommandFailedException;
 import dengine.machine.SimpleStateMachine;
 import dengine.machine.definition.DescribedCodec;
+import dengine.machine.typed.OutcomeRecord.Sums;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.ref.WeakReference;
-import java.lang.reflect.Constructor;
-import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -30,7 +29,6 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Runs a [SimpleStateMachine]: decodes its commands, keeps readers away while it changes, and
@@ -47,9 +45,9 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   }
 
   /// The shared instances that a node uses or has changed.
-  private static final String SINGLE_INSTANCE =
-      "the factory returns a single instance; let it create new ones";
   private static final Queue<WeakReference<Object>> USED = new ConcurrentLinkedQueue<>();
+
+  final SnapshotDoubts doubts;
 
   private final Supplier<M> factory;
 
@@ -63,7 +61,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
 
   private final Codec<C> codec;
   private final FailureLog log;
-  private final TrialLoad trials;
+  private final MachineSnapshots snapshots;
   private final TypedApplication application;
   private final LongAdder failures = new LongAdder();
 
@@ -86,11 +84,13 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
     this.prototype = create();
     this.codec = Objects.requireNonNull(prototype.codec(), "codec() returned null");
     this.log = new FailureLog(prototype.name());
-    this.trials = new TrialLoad(prototype.name());
+    this.doubts =
+        prototype instanceof TimedMachine timed ? timed.doubts() : new SnapshotDoubts(name());
     this.application = new TypedApplication(this, prototype, codec);
     M first = create();
     this.machine = first;
     this.shared = first == prototype;
+    this.snapshots = new MachineSnapshots(this::create, shared ? first : null, log, doubts);
     if (shared) {
       claim(first);
     }
@@ -113,13 +113,20 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   /// Records the outcomes of commands in a node's storage. Called before the node starts.
   public void recordIn(StorageEngine storage, Clock clock) {
     application.recorder =
-        new OutcomeRecorder(storage, clock, log, this::digestForReplay, application);
+        new OutcomeRecorder(
+            storage, clock, log, this::digestForReplay, this::defaultDigestForReplay, application);
   }
 
   private OptionalLong digestForReplay() {
     return current() instanceof TimedMachine timed
         ? Callbacks.digest(timed::digestForReplay, log)
         : digest();
+  }
+
+  private OptionalLong defaultDigestForReplay() {
+    return current() instanceof TimedMachine timed
+        ? Callbacks.digest(timed::defaultDigestForReplay, log)
+        : OptionalLong.empty();
   }
 
   @Override
@@ -243,6 +250,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   public void apply(Batch batch) {
     M current = current();
     long outcomes = 0;
+    long effects = 0;
     lockForWriting();
     try {
       TimedMachine timed = current instanceof TimedMachine it ? it : null;
@@ -252,16 +260,22 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
         }
         if (batch.isCommand(i)) {
           Object result = apply(current, batch, i);
-          outcomes += timed == null ? TypedApplication.hash(batch.index(i), result) : 0;
+          if (timed == null) {
+            outcomes += TypedApplication.hash(batch.index(i), result);
+            effects +=
+                TypedApplication.hash(batch.index(i), result instanceof Failure ? result : null);
+          }
         }
       }
       if (timed != null) {
         outcomes = timed.takeOutcomes();
+        effects = timed.takeEffects();
         timed.changed();
       }
       versionIsNew = false;
       if (application.recorder != null) {
-        application.recorder.applied(batch, outcomes); // before a reader can see the batch
+        // Before a reader can see the batch.
+        application.recorder.applied(batch, new Sums(outcomes, effects));
       }
     } catch (Throwable fatal) {
       broken = fatal;
@@ -312,7 +326,8 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   @Override
   public Optional<View> view() {
     try {
-      View view = current() instanceof TimedMachine timed ? timed.view() : save();
+      View view =
+          current() instanceof TimedMachine timed ? timed.view(application.isStopping) : save();
       if (application.recorder != null) {
         application.recorder.viewed();
       }
@@ -322,69 +337,16 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
     }
   }
 
-  /// The log is deleted behind a snapshot, so one that `load` cannot read would lose the data on
-  /// every node at once. A forgotten flush is enough for that.
   private View save() throws IOException {
     MemorySnapshot snapshot = new MemorySnapshot();
     current().save(snapshot);
-    OptionalLong saved = digest();
-    boolean isLoaded = trials.fits(snapshot.size()) && loadsOnTrial(snapshot, saved);
-    if (snapshot.size() == 0 && application.isStopping && !(isLoaded && saved.isPresent())) {
-      throw new IllegalStateException("save() wrote nothing; does it flush?");
-    }
-    return snapshot;
-  }
-
-  /// Returns false if the trial says nothing. It holds the lock, so that a correct `load` does no
-  /// harm even if the instances share state, against the rules.
-  private boolean loadsOnTrial(MemorySnapshot snapshot, OptionalLong saved) {
-    String problem = "load() does not restore what save() wrote (%s); does save() flush?";
-    OptionalLong loaded;
+    var saved = new MachineSnapshots.Saved(snapshot, digest(), version, application.isStopping);
     lockForWriting();
     try {
-      SimpleStateMachine<?, ?> trial = shared ? anotherInstance() : create();
-      trial.setVersion(version);
-      trial.load(snapshot.reader());
-      loaded = Callbacks.digest(trial::digest, log);
-    } catch (Exception failure) {
-      if (shared && !isUnreadable(failure)) {
-        trials.warn(SINGLE_INSTANCE);
-        return false;
-      }
-      throw new IllegalStateException(problem.formatted(failure), failure);
+      return snapshots.verified(saved);
     } finally {
       lock.writeLock().unlock();
     }
-    if (shared && saved.isPresent() && loaded.isEmpty()) {
-      trials.warn(SINGLE_INSTANCE);
-      return false;
-    }
-    if (saved.isPresent() && !loaded.equals(saved)) {
-      throw new IllegalStateException(
-          problem.formatted("the digest differs")
-              + (shared
-                  ? " If the class needs its configuration, make its default constructor private."
-                  : ""));
-    }
-    return true;
-  }
-
-  /// Whether the snapshot is to blame, and not a dependency that the instance lacks.
-  private static boolean isUnreadable(Exception failure) {
-    return failure instanceof IOException && !(failure.getCause() instanceof RuntimeException);
-  }
-
-  /// Unlike a bean, this instance may lack its dependencies. A singleton, such as a Kotlin
-  /// `object`, keeps its state in static fields, which a trial would overwrite.
-  private SimpleStateMachine<?, ?> anotherInstance() throws ReflectiveOperationException {
-    Constructor<?> constructor = prototype.getClass().getDeclaredConstructor();
-    if (Modifier.isPrivate(constructor.getModifiers())
-        || Stream.of(prototype.getClass().getDeclaredFields())
-            .allMatch(field -> Modifier.isStatic(field.getModifiers()))) {
-      throw new InstantiationException("a singleton");
-    }
-    boolean unused = constructor.trySetAccessible();
-    return (SimpleStateMachine<?, ?>) constructor.newInstance();
   }
 
   /// Starts again from the initial state, after a replay that was only a check.
@@ -489,7 +451,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   /// See [ApplicationCode#checkpoint].
   long checkpoint(long index) {
     if (application.recorder != null && !versionIsNew) {
-      application.recorder.idle();
+      application.recorder.idle(current() instanceof TimedMachine timed && timed.comparesState());
     }
     return current() instanceof TimedMachine timed ? timed.checkpoint(index) : 0;
   }

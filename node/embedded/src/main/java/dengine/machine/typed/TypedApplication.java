@@ -100,7 +100,7 @@ final class TypedApplication implements ApplicationCode {
   @Override
   public boolean needsSnapshotAtStop() {
     isStopping = true;
-    return recorder != null && recorder.isAheadOfSnapshot();
+    return recorder != null && recorder.isAheadOfSnapshot() && !adapter.doubts.exist();
   }
 
   @Override

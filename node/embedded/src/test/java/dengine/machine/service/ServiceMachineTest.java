@@ -67,7 +67,7 @@ final class ServiceMachineTest {
     void restart() throws IOException {
       ByteArrayOutputStream out = new ByteArrayOutputStream();
       if (machine.savesInBackground()) {
-        machine.view().writeTo(out);
+        machine.view(false).writeTo(out);
       } else {
         machine.save(out);
       }

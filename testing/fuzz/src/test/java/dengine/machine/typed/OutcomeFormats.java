@@ -5,10 +5,13 @@ import static dengine.fuzz.Format.utf8;
 
 import dengine.engine.replica.ReplicaFormats;
 import dengine.fuzz.Format;
+import dengine.machine.typed.OutcomeRecord.Details;
+import dengine.machine.typed.OutcomeRecord.Sums;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// The file `OUTCOMES`.
 public final class OutcomeFormats {
@@ -19,10 +22,17 @@ public final class OutcomeFormats {
 
   /// Returns the format.
   public static List<Format> formats() {
-    var sums = new TreeMap<>(Map.of(4L, 5L, 8L, 6L));
-    var seed = new OutcomeRecord(9, 2, 1000, 7, sums, 8, -1, 2000, 1, utf8("1.0"));
+    var sums = new TreeMap<>(Map.of(4L, new Sums(5, 1), 8L, new Sums(6, 2)));
+    List<byte[]> seeds =
+        Stream.of(null, new Details(6, true))
+            .map(
+                details ->
+                    new OutcomeRecord(
+                        9, 2, 1000, new Sums(7, 3), sums, 8, -1, 2000, 1, utf8("1.0"), details))
+            .map(record -> record.encode(INCARNATION))
+            .toList();
     return List.of(
-        new Format('u', List.of(seed.encode(INCARNATION)), OutcomeFormats::decode)
+        new Format('u', seeds, OutcomeFormats::decode)
             .sealedBy(record -> ReplicaFormats.sealed(INCARNATION, record))
             .allocates(128 << 10, 0));
   }

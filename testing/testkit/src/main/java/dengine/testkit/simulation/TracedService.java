@@ -25,6 +25,7 @@ final class TracedService<S, E> {
   @SuppressWarnings("NullAway") // it does not see that the result of an operation may be null
   TracedService(Service<S, E> service) {
     ServiceParts<S, E, Context<E>> parts = service.parts();
+    parts.alwaysSavesView = true;
     parts.commands.replaceAll(
         (type, operation) ->
             (state, command, context) ->

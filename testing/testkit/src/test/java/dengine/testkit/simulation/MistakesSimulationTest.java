@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dengine.api.ClusterVersionException;
 import dengine.api.service.Subscription;
 import dengine.fixtures.TestSeed;
+import dengine.machine.Service;
 import dengine.testkit.simulation.ShopCluster.Bug;
 import dengine.testkit.simulation.ShopCluster.Release;
 import java.time.Duration;
@@ -76,6 +77,35 @@ final class MistakesSimulationTest {
     }
     cluster.run(3000);
     cluster.simulated.ids().forEach(id -> assertUnchanged(cluster, id));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aReleaseThatChangesOnlyAResultStartsAfterACrash(long seed) {
+    ShopCluster cluster = new ShopCluster(seed, Bug.NONE);
+    cluster.orderSome();
+    cluster.finish(cluster.call(1, replica -> replica.submitAsync(new ShopCluster.Now())));
+    cluster.run(1500);
+
+    for (int id = 1; id <= 3; id++) {
+      cluster.deploy(id, Release.REWORDED, false);
+
+      assertThat(cluster.failedStarts).isEmpty();
+      assertUnchanged(cluster, id);
+    }
+  }
+
+  @Test
+  void theSimulatorFindsACopyThatANodeWouldOnlyIgnore() {
+    var service =
+        Service.of("shop", ShopCluster.Shop::new)
+            .action(ShopCluster.Order.class, (shop, it, at) -> shop.orders.put(it.id(), 1))
+            .snapshotView(shop -> new ShopCluster.Shop());
+    var simulation =
+        ClusterSimulation.of(service, random -> new ShopCluster.Order(random.nextInt(9), 1));
+
+    assertThatThrownBy(() -> simulation.withoutOtherJvms().run(10))
+        .hasMessageContaining("snapshotView");
   }
 
   @ParameterizedTest

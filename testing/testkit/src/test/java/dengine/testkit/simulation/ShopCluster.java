@@ -43,6 +43,8 @@ final class ShopCluster extends ScriptedCluster {
     STRICT,
     /// Stores fewer seats for large orders, with the same result.
     QUIET,
+    /// Only gives the time in another unit.
+    REWORDED,
     /// Has another name for the command.
     RENAMED,
     /// Adds a component to the command, and does not declare that.
@@ -129,6 +131,7 @@ final class ShopCluster extends ScriptedCluster {
   }
 
   private Service<Shop, Mail> service(int id, Release release) {
+    long unit = release == Release.REWORDED ? 1000 : 1;
     Service<Shop, Mail> common =
         Service.of("shop", Shop::new, Mail.class)
             .action(
@@ -138,7 +141,7 @@ final class ShopCluster extends ScriptedCluster {
                     context.publish(new Mail(0));
                   }
                 })
-            .command(Now.class, (shop, now, context) -> context.now().toEpochMilli())
+            .command(Now.class, (shop, now, context) -> context.now().toEpochMilli() / unit)
             .query(Orders.class, (shop, all) -> new TreeMap<>(shop.orders));
     Service<Shop, Mail> service =
         switch (release) {

@@ -1,0 +1,75 @@
+package dengine.machine.typed;
+
+import dengine.machine.typed.OutcomeRecord.Sums;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/// Compares a replay of the log with the record of its first run (rule A10).
+///
+/// @param from the index at which the replay has started
+/// @param atDigest the outcomes of the replay up to the index of the recorded digest
+/// @param atEnd the outcomes of the whole replay
+/// @param ownDigest the application's, at the index of the recorded one
+/// @param defaultDigest the engine's, at that index
+/// @param version the newest one that the running release declares
+record ReplayCheck(
+    OutcomeRecord stored,
+    long from,
+    Sums atDigest,
+    Sums atEnd,
+    OptionalLong ownDigest,
+    OptionalLong defaultDigest,
+    int version,
+    boolean hasOwnDigest) {
+
+  private static final System.Logger LOG = System.getLogger(FailureLog.class.getName());
+
+  /// What differs; null if nothing does that must stop the start.
+  @Nullable String difference() {
+    Sums before = stored.sums().get(from);
+    OptionalLong recorded = OptionalLong.of(stored.digest());
+    boolean hasSameState = ownDigest.equals(recorded) || defaultDigest.equals(recorded);
+    if (before != null && atEnd.all() != stored.sum().all() - before.all()) {
+      if (!hasSameState || !onlyResultsDiffer(before)) {
+        return "other results, exceptions, timers or events";
+      }
+      warn(
+          "replay-results-differ",
+          "commands return other results than when they first ran, but leave the same state,"
+              + " timers and events");
+    } else if (!hasSameState) {
+      if (isComparable()) {
+        return "another state";
+      }
+      warn(
+          "replay-not-checked",
+          "the state has no digest, or only one of another version, so only the outcomes of its"
+              + " commands were compared");
+    }
+    return null;
+  }
+
+  /// The digest of a service covers its timers and events. It may be older than the last commands,
+  /// whose results are then the only sign of another state. They are no such sign if results have
+  /// already differed while the state was the same.
+  private boolean onlyResultsDiffer(Sums before) {
+    boolean coversAllCommands = atDigest.all() == atEnd.all();
+    OutcomeRecord.Details details = stored.details();
+    if (details == null) {
+      return coversAllCommands;
+    }
+    return atEnd.effects() == stored.sum().effects() - before.effects()
+        && (coversAllCommands || atDigest.all() != details.sumAtDigest() - before.all());
+  }
+
+  /// An application may change its own digest with its version. The default one never changes.
+  private boolean isComparable() {
+    OutcomeRecord.Details details = stored.details();
+    boolean isOwn = details == null ? hasOwnDigest : details.isOwnDigest();
+    return isOwn ? ownDigest.isPresent() && stored.version() == version : defaultDigest.isPresent();
+  }
+
+  private static void warn(String event, String detail) {
+    LOG.log(System.Logger.Level.WARNING, "event=%s detail=\"%s\"".formatted(event, detail));
+  }
+}

@@ -1,0 +1,246 @@
+package dengine.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/// Opens the JSON that releases 0.4.0 and 0.5.0 have written, which is the same for these states.
+final class StoredStatesTest {
+
+  private static <S> S read(Supplier<S> factory, String json) throws IOException {
+    return new JsonState<>(factory).read(new ByteArrayInputStream(json.getBytes(UTF_8)));
+  }
+
+  private static <S> String write(Supplier<S> factory, S state) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    new JsonState<>(factory).write(state, out);
+    return out.toString(UTF_8);
+  }
+
+  record Open(String owner, boolean isGold) {}
+
+  static class Entity {
+    final Map<String, Long> stamps = new TreeMap<>();
+  }
+
+  /// All fields but `owner` are new.
+  static final class Account extends Entity {
+    static final AtomicInteger CREATED = new AtomicInteger();
+
+    final String owner;
+    final List<String> notes = new ArrayList<>(4);
+    int limit = 5000;
+    long credit = -10_000_000_000L;
+    double rate = 1;
+    boolean isOpen = true;
+    char grade = 'b';
+    Boolean isBoxed = true;
+    String currency = "EUR";
+    DayOfWeek payday = DayOfWeek.FRIDAY;
+    BigDecimal fee = new BigDecimal("0.5");
+    Duration notice = Duration.ofDays(3);
+    Optional<String> note = Optional.empty();
+    List<String> frozen = List.of("a", "b");
+    final EnumSet<DayOfWeek> days = EnumSet.allOf(DayOfWeek.class);
+    final long[] byMonth = new long[12];
+
+    @Nullable String nickname;
+    @Nullable List<String> tags;
+    UUID id = UUID.randomUUID();
+    int number = CREATED.incrementAndGet();
+    String greeting = "Hello";
+    int bonus;
+    int level;
+
+    Account(Open open) {
+      owner = open.owner().strip();
+      greeting = "Dear " + owner;
+      level = 1;
+      if (open.isGold()) {
+        bonus = 100;
+      }
+    }
+
+    Account(String owner) {
+      this(new Open(owner, false));
+    }
+
+    Account(Account other) {
+      owner = other.owner;
+      level = 2;
+    }
+  }
+
+  static final class Bank {
+    final List<Account> accounts = new ArrayList<>();
+  }
+
+  private static final String BANK = "{\"accounts\":[{\"owner\":\"ada\"},{\"owner\":\"bob\"}]}";
+
+  @Test
+  void aNewFieldGetsTheValueOfASimpleInitializer() throws IOException {
+    List<Account> accounts = read(Bank::new, BANK).accounts;
+
+    Account ada = accounts.get(0);
+    assertThat(List.of(ada.limit, ada.credit, ada.rate, ada.isOpen, ada.grade, ada.isBoxed))
+        .isEqualTo(List.of(5000, -10_000_000_000L, 1.0, true, 'b', true));
+    assertThat(List.of(ada.currency, ada.payday, ada.fee, ada.notice, ada.note, ada.frozen))
+        .hasToString("[EUR, FRIDAY, 0.5, PT72H, Optional.empty, [a, b]]");
+    assertThat(ada.stamps).isInstanceOf(TreeMap.class);
+    assertThat(ada.days).hasSize(7);
+    assertThat(ada.byMonth).hasSize(12);
+    assertThat(ada.notes).isEmpty();
+    assertThat(ada.notes).isNotSameAs(accounts.get(1).notes);
+  }
+
+  @Test
+  void anyOtherNewFieldIsEmptyAndNoConstructorRuns() throws IOException {
+    int created = Account.CREATED.get();
+
+    Account ada = read(Bank::new, BANK).accounts.get(0);
+
+    assertThat(ada.owner).isEqualTo("ada");
+    assertThat(new Object[] {ada.nickname, ada.tags, ada.id, ada.greeting}).containsOnlyNulls();
+    assertThat(List.of(ada.number, ada.bonus, ada.level)).containsOnly(0);
+    assertThat(Account.CREATED).hasValue(created);
+  }
+
+  sealed interface Phase {}
+
+  static final class Idle implements Phase {
+    static final Idle INSTANCE = new Idle();
+  }
+
+  static final class Busy implements Phase {
+    private static final Busy ONLY = new Busy();
+
+    private Busy() {}
+
+    static Busy getInstance() {
+      return ONLY;
+    }
+  }
+
+  static final class Lazy implements Phase {
+    private static final class Holder {
+      static final Lazy INSTANCE = new Lazy();
+    }
+
+    private Lazy() {}
+
+    static Lazy getInstance() {
+      return Holder.INSTANCE;
+    }
+  }
+
+  static final class Named implements Phase {
+    static final Named INSTANCE = new Named("named");
+
+    final String name;
+
+    private Named(String name) {
+      this.name = name;
+    }
+  }
+
+  record Done() implements Phase {
+    static final Done DONE = new Done();
+  }
+
+  static final class Machine {
+    final List<Phase> phases = new ArrayList<>();
+  }
+
+  @Test
+  void aSingletonIsRestoredAsItselfAndStoredAsBefore() throws IOException {
+    String stored =
+        "{\"phases\":[{\"Idle\":{}},{\"Busy\":{}},{\"Lazy\":{}},{\"Named\":{\"name\":\"named\"}},"
+            + "{\"Done\":{}}]}";
+
+    Machine machine = read(Machine::new, stored);
+
+    assertThat(machine.phases)
+        .zipSatisfy(
+            List.of(
+                Idle.INSTANCE, Busy.getInstance(), Lazy.getInstance(), Named.INSTANCE, Done.DONE),
+            (restored, singleton) -> assertThat(restored).isSameAs(singleton));
+    assertThat(write(Machine::new, machine)).isEqualTo(stored);
+  }
+
+  @Test
+  void anotherInstanceOfASingletonsClassStaysSeparate() throws IOException {
+    Machine machine = new Machine();
+    machine.phases.addAll(List.of(new Idle(), Idle.INSTANCE, new Named("other")));
+
+    List<Phase> restored = read(Machine::new, write(Machine::new, machine)).phases;
+
+    assertThat(restored.get(0)).isNotSameAs(Idle.INSTANCE);
+    assertThat(restored.get(1)).isSameAs(Idle.INSTANCE);
+    assertThat(((Named) restored.get(2)).name).isEqualTo("other");
+  }
+
+  static final class Money {
+    static final Money ZERO = new Money();
+
+    long cents;
+  }
+
+  static final class Counter {
+    static final Counter INSTANCE = new Counter();
+
+    long count;
+
+    private Counter() {}
+  }
+
+  static final class Side {
+    static final Side LEFT = new Side();
+    static final Side RIGHT = new Side();
+
+    private Side() {}
+  }
+
+  static final class Token {
+    static final Token NONE = new Token();
+
+    private Token() {}
+
+    static Token issue() {
+      return new Token();
+    }
+  }
+
+  record Things(Set<Money> money, Set<Counter> counters, Set<Side> sides, Set<Token> tokens) {}
+
+  @Test
+  void aConstantDoesNotMakeItsClassASingleton() throws IOException {
+    String stored =
+        "{\"money\":[{\"cents\":0},{\"cents\":0}],\"counters\":[{\"count\":0},{\"count\":0}],"
+            + "\"sides\":[{},{}],\"tokens\":[{},{}]}";
+
+    Things things = read(() -> new Things(Set.of(), Set.of(), Set.of(), Set.of()), stored);
+
+    assertThat(things.money).hasSize(2).doesNotContain(Money.ZERO);
+    assertThat(things.counters).hasSize(2).doesNotContain(Counter.INSTANCE);
+    assertThat(things.sides).hasSize(2).doesNotContain(Side.LEFT, Side.RIGHT);
+    assertThat(things.tokens).hasSize(2).doesNotContain(Token.NONE, Token.issue());
+  }
+}
