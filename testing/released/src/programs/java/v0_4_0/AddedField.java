@@ -1,0 +1,61 @@
+package v0_4_0;
+
+import dengine.api.service.Command;
+import dengine.embedded.EngineConfig;
+import dengine.embedded.ServiceReplica;
+import dengine.machine.Service;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import support.Expect;
+
+/// Adds a field to a class whose constructor takes a command, and opens the previous snapshot.
+public final class AddedField {
+  record Open(String owner) implements Command<Void> {}
+
+  static final class First {
+    static final class Account {
+      final String owner;
+
+      Account(Open open) {
+        owner = open.owner();
+      }
+    }
+
+    final List<Account> accounts = new ArrayList<>();
+  }
+
+  static final class Second {
+    static final class Account {
+      final String owner;
+      String nickname;
+
+      Account(Open open) {
+        owner = open.owner();
+      }
+    }
+
+    final List<Account> accounts = new ArrayList<>();
+  }
+
+  public static void main(String[] arguments) {
+    EngineConfig config = EngineConfig.of(Path.of(arguments[0])).withDeadline(Expect.TIMEOUT);
+    var first =
+        Service.of("bank", First::new)
+            .action(Open.class, (bank, open, at) -> bank.accounts.add(new First.Account(open)));
+    var second =
+        Service.of("bank", Second::new)
+            .action(Open.class, (bank, open, at) -> bank.accounts.add(new Second.Account(open)))
+            .version(2);
+    try (var node = ServiceReplica.start(config, first)) {
+      node.submit(new Open("ada"));
+      node.admin().createSnapshot();
+    }
+
+    try (var node = ServiceReplica.start(config, second)) {
+      Second.Account account = node.read(bank -> bank.accounts.getFirst());
+      Expect.equal(account.owner, "ada");
+      Expect.equal(account.nickname, null);
+    }
+  }
+}
