@@ -22,7 +22,8 @@ import org.junit.jupiter.params.provider.FieldSource;
 /// `released/COMMIT.txt` lists what such applications may use, and never changes. Each run writes
 /// the current API to `target/api.txt`; CONTRIBUTING.md says how a release records it.
 class ReleasedApiTest {
-  static final List<String> RELEASES = List.of("07d5394", "b30602f", "bcf206e", "a8c6bd4");
+  static final List<String> RELEASES =
+      List.of("07d5394", "b30602f", "bcf206e", "a8c6bd4", "0b1b569");
 
   private static final Pattern PACKAGE = Pattern.compile("`(dengine\\.[a-z.]+)`");
   private static final Release EVER_RELEASED = Release.union(RELEASES);
