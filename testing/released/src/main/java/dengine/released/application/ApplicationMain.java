@@ -3,18 +3,20 @@ package dengine.released.application;
 import dengine.released.support.Facts;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// Runs an application on the data in the working directory, and exits without a shutdown.
 public final class ApplicationMain {
 
   private ApplicationMain() {}
 
-  /// Takes a task, the addresses of the nodes, and the file to which it writes its facts.
+  /// Takes a task, the file to which it writes its facts, and `STORE@ADDRESS` for each node.
   @SuppressWarnings("CatchAndPrintStackTrace") // the nodes' threads must not keep the JVM alive
   public static void main(String[] arguments) {
     int exitCode = 1;
     try {
-      run(arguments[0], List.of(arguments[1].split(","))).write(Path.of(arguments[2]));
+      List<Nodes.Member> members = Stream.of(arguments).skip(2).map(Nodes.Member::parse).toList();
+      run(arguments[0], members).write(Path.of(arguments[1]));
       exitCode = 0;
     } catch (Throwable failure) {
       failure.printStackTrace();
@@ -22,12 +24,17 @@ public final class ApplicationMain {
     Runtime.getRuntime().halt(exitCode);
   }
 
-  private static Facts run(String task, List<String> addresses) throws Exception {
+  private static Facts run(String task, List<Nodes.Member> members) throws Exception {
     return switch (task) {
-      case "ledger" -> Ledger.check(addresses.getFirst());
-      case "catalog" -> new CatalogCluster(addresses).check();
-      case "fill" -> new CatalogCluster(addresses).fill();
-      case "back-up" -> new CatalogCluster(addresses).backUp();
+      case "check-ledger" -> Ledger.check(members.getFirst().address());
+      case "fill-catalog" -> new CatalogCluster(members).fill();
+      case "back-up-catalog" -> new CatalogCluster(members).backUp();
+      case "check-catalog" -> new CatalogCluster(members).check();
+      case "fill-library" -> new LibraryCluster(members).fill();
+      case "back-up-library" -> new LibraryCluster(members).backUp();
+      case "check-library" -> new LibraryCluster(members).check();
+      case "fill-desk" -> new DeskCluster(members).fill();
+      case "check-desk" -> new DeskCluster(members).check();
       default -> throw new IllegalArgumentException("unknown task " + task);
     };
   }

@@ -2,31 +2,18 @@ package dengine.released.application;
 
 import static dengine.released.support.Waiting.TIMEOUT;
 import static java.util.concurrent.TimeUnit.SECONDS;
-import static java.util.stream.Collectors.joining;
 
-import dengine.api.DEngineException;
-import dengine.api.service.Event;
 import dengine.embedded.ServiceReplica;
-import dengine.engine.spi.Clock;
 import dengine.released.support.Facts;
 import dengine.released.support.Waiting;
-import dengine.server.config.ServerConfig;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
 
 /// The nodes of a [Catalog], in the directories `node-1` and so on. Only the main thread uses it.
 final class CatalogCluster {
@@ -36,41 +23,17 @@ final class CatalogCluster {
   /// Each consumer, and the event at which it keeps failing.
   private static final Map<String, Integer> CONSUMERS = Map.of("mail", 2, "audit", 6, "retired", 3);
 
-  private final AdjustableClock clock = new AdjustableClock();
-  private final List<ServiceReplica<Catalog, Catalog.News>> nodes = new ArrayList<>();
+  private final Nodes<ServiceReplica<Catalog, Catalog.News>> nodes;
   private final ServiceReplica<Catalog, Catalog.News> first;
   private final RemoteCallers callers;
-  private final BlockingQueue<Event<Catalog.News>> events = new LinkedBlockingQueue<>();
+  private final Feed feed = new Feed();
   private final Facts facts = new Facts();
-  private long eventsRead;
 
-  private static final class AdjustableClock implements Clock {
-    final AtomicLong nanosAhead = new AtomicLong();
-    final AtomicLong millisAhead = new AtomicLong();
-
-    @Override
-    public long nanoTime() {
-      return System.nanoTime() + nanosAhead.get();
-    }
-
-    @Override
-    public long wallMillis() {
-      return System.currentTimeMillis() + millisAhead.get();
-    }
-  }
-
-  CatalogCluster(List<String> addresses) {
-    for (int id = 1; id <= addresses.size(); id++) {
-      nodes.add(
-          ServiceReplica.builder(config(id, addresses), Catalog.SERVICE)
-              .clock(clock)
-              .customize(config -> config.withDeadline(TIMEOUT))
-              .start());
-    }
-    nodes.forEach(node -> node.waitReady(TIMEOUT));
-    first = nodes.getFirst();
-    first.subscribe(0, events::add);
-    callers = new RemoteCallers(addresses.getFirst());
+  CatalogCluster(List<Nodes.Member> members) {
+    nodes = new Nodes<>(members);
+    nodes.startAll(id -> nodes.replica(id, Catalog.SERVICE));
+    first = nodes.get(0);
+    callers = nodes.callers();
   }
 
   /// Fills three new nodes. Nodes 1 and 2 take snapshots at different indexes and node 3 takes
@@ -94,10 +57,7 @@ final class CatalogCluster {
   /// Writes `backup.snap`.
   Facts backUp() throws IOException {
     first.read(Catalog::facts);
-    first.admin().createSnapshot();
-    try (OutputStream out = Files.newOutputStream(Path.of("backup.snap"))) {
-      first.admin().saveSnapshot(out);
-    }
+    nodes.backUp();
     return facts;
   }
 
@@ -109,12 +69,7 @@ final class CatalogCluster {
       nodes.forEach(node -> node.consume(consumer, event -> next.complete(event.number())));
       report("consumer " + consumer + " continues with", next.get(TIMEOUT.toSeconds(), SECONDS));
     }
-    if (nodes.size() > 1) {
-      long applied = first.status().appliedIndex();
-      await(
-          "equal digests",
-          () -> nodes.stream().allMatch(node -> node.node().replicas().agreedIndex() >= applied));
-    }
+    nodes.awaitEqualDigests();
     fireTimers();
     String keep = "{\"Keep\":{\"label\":\"new\",\"value\":" + sample + "}}";
     String result = callers.submit(9, 1, keep);
@@ -127,34 +82,8 @@ final class CatalogCluster {
     return facts;
   }
 
-  private static ServerConfig config(int id, List<String> addresses) {
-    String members =
-        IntStream.range(0, addresses.size())
-            .mapToObj(index -> (index + 1) + "=" + addresses.get(index))
-            .collect(joining(","));
-    return ServerConfig.builder()
-        .forReplica()
-        .set("cluster.node_id", String.valueOf(id))
-        .set("cluster.db_root_dir", "node-" + id)
-        .set("cluster.initial_cluster", members)
-        .set("cluster.listen_address", addresses.get(id - 1))
-        .set("cluster.serve_clients", "true")
-        // A repair would hide a node that misreads its data.
-        .set("cluster.auto_repair", "false")
-        .set("raft.election.election_timeout_min", "2s")
-        .build();
-  }
-
   private void consumeUpTo(String consumer, int failingEvent) {
-    for (var node : nodes) {
-      node.consume(
-          consumer,
-          event -> {
-            if (event.number() == failingEvent) {
-              throw new IOException("an injected failure");
-            }
-          });
-    }
+    nodes.forEach(node -> node.consume(consumer, Feed.failingAt(failingEvent)));
   }
 
   /// Consumers record their positions in the background, and no API shows when they are done.
@@ -189,7 +118,7 @@ final class CatalogCluster {
             .map(node -> DeepComparison.verdict(node.read(Catalog::facts), state))
             .distinct()
             .toList());
-    report("events", newEvents());
+    report("events", feed.newEvents(first));
     return sample;
   }
 
@@ -205,48 +134,28 @@ final class CatalogCluster {
 
   private void fireTimers() throws InterruptedException {
     Duration hour = Duration.ofHours(1);
-    advance("an hour before the delay ends", clock.nanosAhead, Catalog.DELAY.minus(hour).toNanos());
-    advance("when the delay ends", clock.nanosAhead, hour.toNanos());
+    advance(
+        "an hour before the delay ends",
+        nodes.clock.nanosAhead,
+        Catalog.DELAY.minus(hour).toNanos());
+    advance("when the delay ends", nodes.clock.nanosAhead, hour.toNanos());
     Duration untilDate = Duration.between(Instant.now(), Catalog.DATE);
-    advance("an hour before the date", clock.millisAhead, untilDate.minus(hour).toMillis());
-    advance("at the date", clock.millisAhead, hour.plusSeconds(1).toMillis());
+    advance("an hour before the date", nodes.clock.millisAhead, untilDate.minus(hour).toMillis());
+    advance("at the date", nodes.clock.millisAhead, hour.plusSeconds(1).toMillis());
   }
 
   /// A jump of the clock can cause an election. Timers that are due fire before the next command.
   private void advance(String when, AtomicLong offset, long amount) throws InterruptedException {
     Callable<Boolean> commit = () -> first.submit(new Catalog.Cancel("none")) == null;
-    await("a leader", commit);
+    nodes.await("a leader", commit);
     offset.addAndGet(amount);
-    long time = clock.wallMillis();
-    await(
+    long time = nodes.clock.wallMillis();
+    nodes.await(
         "the nodes to learn each other's clocks",
         () ->
             nodes.stream().allMatch(node -> node.node().services().timeOfDay().orElse(0) >= time));
-    await("a leader", commit);
-    report("events " + when, newEvents());
-  }
-
-  private List<String> newEvents() throws InterruptedException {
-    List<String> lines = new ArrayList<>();
-    try (var end = first.subscribe(_ -> {})) {
-      for (; eventsRead < end.position(); eventsRead++) {
-        Event<Catalog.News> event =
-            Objects.requireNonNull(events.poll(TIMEOUT.toSeconds(), SECONDS), "a missing event");
-        Catalog.News news = event.value();
-        String kind = news.getClass().getSimpleName();
-        String verdict = DeepComparison.verdict(news.value(), Values.all());
-        lines.add("%d %s %s: %s".formatted(event.number(), kind, news.label(), verdict));
-      }
-    }
-    return lines;
-  }
-
-  private void await(String what, Callable<Boolean> condition) {
-    Waiting.await(what)
-        .failFast(
-            "a node has stopped", () -> nodes.stream().anyMatch(node -> node.terminated().isDone()))
-        .ignoreExceptionsInstanceOf(DEngineException.class)
-        .until(condition);
+    nodes.await("a leader", commit);
+    report("events " + when, feed.newEvents(first));
   }
 
   private void report(String name, Object value) {

@@ -5,22 +5,37 @@ import dengine.fixtures.process.Launcher;
 import dengine.released.application.ApplicationMain;
 import dengine.released.support.Facts;
 import dengine.released.support.Workspace;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
-/// The data of an application with its own state machine, which [ApplicationMain] opens.
+/// The data of an application with a state machine or services, which [ApplicationMain] opens.
 ///
-/// @param application `ledger` or `catalog`
+/// @param application `ledger`, `catalog`, `library` or `desk`
 record ApplicationArchive(String application, Layout layout) implements Archive {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(8);
 
+  /// The archives of servers cover the real cost of password hashing. RocksDB unpacks its library
+  /// into the temporary directory, and a JVM that halts leaves it there.
+  private static final List<String> JVM_OPTIONS =
+      List.of(
+          "-Xmx400m",
+          "-XX:TieredStopAtLevel=1",
+          "-XX:+UseSerialGC",
+          "-Ddengine.test.insecurePasswordHashing=true",
+          "-Djava.io.tmpdir=.");
+
   @Override
   public List<String> check(Path stored, Workspace workspace) throws IOException {
     layout.unpack(stored, workspace);
-    return run(application, workspace).differencesFrom(Facts.read(stored.resolve(Layout.EXPECTED)));
+    return run("check", workspace).differencesFrom(Facts.read(stored.resolve(Layout.EXPECTED)));
   }
 
   /// Packs the data in a workspace. It then opens a copy to record what only happens afterwards,
@@ -31,7 +46,7 @@ record ApplicationArchive(String application, Layout layout) implements Archive 
     workspace.pack(layout.files(), archive.resolve(Layout.DATA));
     try (Workspace copy = new Workspace(workspace.path(archive.getFileName().toString()))) {
       layout.unpack(archive, copy);
-      Facts opened = run(application, copy);
+      Facts opened = run("check", copy);
       List<String> differences = opened.only(written::has).differencesFrom(written);
       if (!differences.isEmpty()) {
         throw new IllegalStateException("this build misreads its own data: " + differences);
@@ -40,22 +55,33 @@ record ApplicationArchive(String application, Layout layout) implements Archive 
     }
   }
 
-  /// Runs a task of [ApplicationMain], and returns the facts that it reports.
-  Facts run(String task, Workspace workspace) throws IOException {
+  /// Runs the application, and returns the facts that it reports.
+  ///
+  /// @param action `fill`, `back-up` or `check`
+  Facts run(String action, Workspace workspace) throws IOException {
+    String task = action + "-" + application;
     Path facts = workspace.path(task + ".json");
     Path log = workspace.path(task + ".log");
-    Launcher java =
-        Launcher.java(
-            List.of("-Xmx400m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"),
-            ApplicationMain.class.getName(),
-            task,
-            layout.endpoints(),
-            facts.toString());
+    String[] arguments =
+        Stream.concat(Stream.of(task, facts.toString()), layout.storesAndAddresses())
+            .toArray(String[]::new);
+    List<String> options = new ArrayList<>(JVM_OPTIONS);
+    options.addAll(List.of("-cp", classPathIn(workspace)));
+    Launcher java = Launcher.java(options, ApplicationMain.class.getName(), arguments);
     try (ChildProcess process = workspace.isolate(java).logTo(log).start()) {
       if (!process.exitsWithin(TIMEOUT) || process.awaitExit() != 0) {
         throw new IllegalStateException("the application failed: " + Workspace.tail(log));
       }
     }
     return Facts.read(facts);
+  }
+
+  /// `OUTCOMES` names the jar of its service. This copies that jar, which `run` puts first, so that
+  /// the path of a checkout does not get into the archives.
+  private static String classPathIn(Workspace workspace) throws IOException {
+    String[] jarAndLibraries = System.getProperty("java.class.path").split(File.pathSeparator, 2);
+    Path copy = workspace.path("application.jar");
+    Files.copy(Path.of(jarAndLibraries[0]), copy, StandardCopyOption.REPLACE_EXISTING);
+    return copy + File.pathSeparator + jarAndLibraries[1];
   }
 }

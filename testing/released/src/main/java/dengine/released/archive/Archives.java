@@ -4,7 +4,10 @@ import dengine.released.support.Facts;
 import dengine.released.support.Workspace;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// The archives of each release, by the name of their directory.
 ///
@@ -14,12 +17,59 @@ public final class Archives {
   private static final Layout MEMORY = Layout.inMemory(21831);
   private static final Layout ROCKSDB = Layout.inMemory(21832).withRocksDbOn(21832);
   private static final Layout CLUSTER = Layout.inMemory(21833, 21834, 21835).withRocksDbOn(21835);
-  private static final Layout SERVICE = Layout.inMemory(21837, 21838, 21839);
-  private static final Layout RESTORED_SERVICE = Layout.restored(21840);
+
+  private static final Application CATALOG =
+      new Application(
+          "service", "catalog", Layout.inMemory(21837, 21838, 21839), Layout.restored(21840));
+
+  /// Each backup of tables is restored to the other store.
+  private static final List<Application> SINCE_FIFTH_RELEASE =
+      List.of(
+          new Application(
+              "tables-memory",
+              "library",
+              Layout.inMemory(21841),
+              Layout.restored(21842).withRocksDbOn(21842)),
+          new Application(
+              "tables-rocksdb",
+              "library",
+              Layout.inMemory(21843).withRocksDbOn(21843),
+              Layout.restored(21844)),
+          new Application(
+              "tables-cluster",
+              "library",
+              Layout.inMemory(21845, 21846, 21847).withRocksDbOn(21846),
+              null),
+          new Application("fields", "desk", Layout.inMemory(21848, 21849, 21850), null));
+
+  /// The archive `PREFIX-killed`, and `PREFIX-backup` if there is a layout to restore it to.
+  private record Application(String prefix, String name, Layout layout, @Nullable Layout restored) {
+
+    void addTo(Map<String, Archive> archives) {
+      archives.put(prefix + "-killed", new ApplicationArchive(name, layout));
+      if (restored != null) {
+        archives.put(prefix + "-backup", new ApplicationArchive(name, restored));
+      }
+    }
+
+    /// A backup takes a snapshot, so the data directories are packed first.
+    void record(Path release, Path scratch) throws IOException {
+      ApplicationArchive killed = new ApplicationArchive(name, layout);
+      try (Workspace workspace = new Workspace(scratch.resolve(prefix))) {
+        Facts written = killed.run("fill", workspace);
+        killed.record(written, workspace, release.resolve(prefix + "-killed"));
+        if (restored != null) {
+          killed.run("back-up", workspace);
+          new ApplicationArchive(name, restored)
+              .record(written, workspace, release.resolve(prefix + "-backup"));
+        }
+      }
+    }
+  }
 
   private Archives() {}
 
-  /// The archives of a release. Releases after 0.4.0 have those that [#record] writes.
+  /// The archives of a release. Releases from 0.5.0 on have those that [#record] writes.
   public static Map<String, Archive> of(String version) {
     return switch (version) {
       case "0.1.0" ->
@@ -33,15 +83,8 @@ public final class Archives {
               "backup", FirstReleaseArchive.BACKUP);
       case "0.2.0" -> secondRelease();
       case "0.3.0" -> thirdRelease();
-      default ->
-          Map.of(
-              "memory-killed", store(MEMORY),
-              "rocksdb-killed", store(ROCKSDB),
-              "cluster-killed", store(CLUSTER),
-              "backup", store(Layout.restored(21836)),
-              "service-killed", new ApplicationArchive("catalog", SERVICE),
-              "service-backup", new ApplicationArchive("catalog", RESTORED_SERVICE),
-              "codec-json", new CodecArchive());
+      case "0.4.0" -> fourthRelease();
+      default -> fifthRelease();
     };
   }
 
@@ -58,20 +101,11 @@ public final class Archives {
     try (Workspace workspace = new Workspace(scratch.resolve("cluster"))) {
       new StoreRecording(CLUSTER, workspace).record(release.resolve("cluster-killed"));
     }
-    recordService(release, scratch);
-    CodecArchive.record(release.resolve("codec-json"));
-  }
-
-  /// A backup takes a snapshot, so the data directories are packed first.
-  private static void recordService(Path release, Path scratch) throws IOException {
-    ApplicationArchive killed = new ApplicationArchive("catalog", SERVICE);
-    try (Workspace workspace = new Workspace(scratch.resolve("service"))) {
-      Facts written = killed.run("fill", workspace);
-      killed.record(written, workspace, release.resolve("service-killed"));
-      killed.run("back-up", workspace);
-      new ApplicationArchive("catalog", RESTORED_SERVICE)
-          .record(written, workspace, release.resolve("service-backup"));
+    CATALOG.record(release, scratch);
+    for (Application application : SINCE_FIFTH_RELEASE) {
+      application.record(release, scratch);
     }
+    CodecArchive.record(release.resolve("codec-json"));
   }
 
   private static Map<String, Archive> secondRelease() {
@@ -91,6 +125,25 @@ public final class Archives {
         "cluster-clean", new StoreArchive(Layout.inMemory(21823, 21824, 21825), scope),
         "backup", new StoreArchive(Layout.restored(21826), scope),
         "replica-killed", new ApplicationArchive("ledger", Layout.inMemory(21827)));
+  }
+
+  private static Map<String, Archive> fourthRelease() {
+    Map<String, Archive> archives =
+        new HashMap<>(
+            Map.of(
+                "memory-killed", store(MEMORY),
+                "rocksdb-killed", store(ROCKSDB),
+                "cluster-killed", store(CLUSTER),
+                "backup", store(Layout.restored(21836)),
+                "codec-json", new CodecArchive()));
+    CATALOG.addTo(archives);
+    return archives;
+  }
+
+  private static Map<String, Archive> fifthRelease() {
+    Map<String, Archive> archives = fourthRelease();
+    SINCE_FIFTH_RELEASE.forEach(application -> application.addTo(archives));
+    return archives;
   }
 
   private static StoreArchive store(Layout layout) {

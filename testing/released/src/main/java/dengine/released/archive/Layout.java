@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// The nodes of an archive. Node N has the directory `node-N` and the Nth port.
 ///
@@ -40,6 +41,11 @@ record Layout(List<Integer> ports, Set<Integer> rocksDbPorts, boolean backup) {
     return ids().mapToObj(this::address).collect(joining(","));
   }
 
+  /// Such as `memory@127.0.0.1:21837`, for each node.
+  Stream<String> storesAndAddresses() {
+    return ids().mapToObj(id -> (usesRocksDb(id) ? "rocksdb@" : "memory@") + address(id));
+  }
+
   /// Unpacks the data directories, or restores one from the backup.
   void unpack(Path stored, Workspace workspace) {
     workspace.unpack(stored.resolve(DATA));
@@ -61,7 +67,7 @@ record Layout(List<Integer> ports, Set<Integer> rocksDbPorts, boolean backup) {
       if (ports.size() > 1) {
         server.append(" --set raft.election.election_timeout_min=3s");
       }
-      if (rocksDbPorts.contains(ports.get(id - 1))) {
+      if (usesRocksDb(id)) {
         server.append(" --set storage.state_machine=rocksdb");
       }
       for (String setting : settings) {
@@ -70,6 +76,10 @@ record Layout(List<Integer> ports, Set<Integer> rocksDbPorts, boolean backup) {
       workspace.start(server.toString());
     }
     workspace.awaitServers();
+  }
+
+  private boolean usesRocksDb(int id) {
+    return rocksDbPorts.contains(ports.get(id - 1));
   }
 
   private String members() {
