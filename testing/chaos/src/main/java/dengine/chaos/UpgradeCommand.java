@@ -2,18 +2,24 @@ package dengine.chaos;
 
 import dengine.api.DEngineException;
 import dengine.chaos.cluster.Await;
+import dengine.chaos.cluster.Installation;
 import dengine.chaos.cluster.MonitoringPort;
 import dengine.chaos.cluster.ProcessCluster;
 import dengine.chaos.cluster.ServerLog;
 import dengine.chaos.cluster.TestClient;
 import dengine.chaos.coordination.CoordinationWorkload;
 import dengine.chaos.nemesis.FaultCounts;
+import dengine.chaos.service.OrderWorkload;
+import dengine.chaos.service.OrdersNode;
 import dengine.chaos.workload.Anomaly;
 import dengine.chaos.workload.RegisterWorkload;
+import dengine.client.GrpcClient;
 import dengine.engine.replica.SupportedVersions;
 import dengine.fixtures.TestPorts;
 import dengine.kv.KvStore;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -36,6 +43,9 @@ import picocli.CommandLine.Option;
 
 /// Upgrades a cluster of release 0.2.0 or later to this build, node by node and under checked load,
 /// with rollbacks on the way. One node is on RocksDB.
+///
+/// A server cannot run a service. So if the old release has tables, each node is an [OrdersNode] on
+/// the libraries of its release, and the load includes that service.
 @Command(
     name = "upgrade",
     description = "A rolling upgrade from an earlier release under load, with rollbacks.")
@@ -65,6 +75,8 @@ final class UpgradeCommand implements Callable<Integer> {
   /// With the other clients' writes, more than lie between two snapshots. So each release opens
   /// snapshots that the other has written.
   private static final int WRITES_PER_STEP = 250;
+
+  private static final int SERVICE_COMMANDS_PER_STEP = 10;
 
   /// A node that was down for a restart then catches up from a snapshot, often the other release's.
   private static final String SMALL_SNAPSHOTS =
@@ -120,11 +132,18 @@ final class UpgradeCommand implements Callable<Integer> {
     private final RollingRestart rolling;
     private final Map<Integer, MonitoringPort> ports = new HashMap<>();
     private final Set<Integer> upgraded = new HashSet<>();
+    private final boolean withService;
 
-    Run(ProcessCluster cluster, ProcessCluster.Setup setup) {
+    /// The ports for etcd's protocol, which an application does not serve on the node's own port.
+    private final Map<Integer, Integer> etcdPorts = new TreeMap<>();
+
+    private Optional<OrderWorkload> orders = Optional.empty();
+
+    Run(ProcessCluster cluster, ProcessCluster.Setup setup) throws IOException {
       this.cluster = cluster;
       this.setup = setup;
       this.rolling = new RollingRestart(cluster, failures::add);
+      this.withService = Installation.of(oldLauncher).filter(Installation::hasTables).isPresent();
     }
 
     ChaosReport run() throws IOException, InterruptedException {
@@ -141,11 +160,14 @@ final class UpgradeCommand implements Callable<Integer> {
         failures.add(failed.toString());
         failures.addAll(cluster.failures());
         return new ChaosReport(List.of(cluster.diagnostics()), failures);
+      } finally {
+        orders.ifPresent(OrderWorkload::close);
       }
     }
 
     private ChaosReport runUnderLoad() throws IOException, InterruptedException {
-      try (var coordination = CoordinationWorkload.on(cluster, Anomaly.NONE, seed)) {
+      try (var coordination =
+          CoordinationWorkload.on(cluster, etcdAddresses(), Anomaly.NONE, seed)) {
         coordination.start();
         CheckedLoad load = new CheckedLoad(cluster, CLIENTS, EXPECTED_SECONDS, seed);
         try (load) {
@@ -157,17 +179,33 @@ final class UpgradeCommand implements Callable<Integer> {
                           && coordination.missing(MIN_COORDINATION_RESPONSES).isEmpty());
         }
         failures.addAll(coordination.end());
+        if (orders.isPresent()) {
+          failures.addAll(orders.get().end());
+        }
         failures.addAll(load.checkContents(PATIENCE));
         failures.addAll(cluster.failures());
         ChaosReport.Minimum minimum = new ChaosReport.Minimum(0, MIN_RESPONSES);
         String written = "acknowledged writes of unique keys " + load.writes.acknowledged();
         return ChaosReport.of(seed, minimum, new FaultCounts(), load.registers, failures)
-            .plus(List.of(written, coordination.summary()), List.of());
+            .plus(List.of(written, coordination.summary()), List.of())
+            .plus(orders.map(OrderWorkload::summary).stream().toList(), List.of());
       }
+    }
+
+    private List<InetSocketAddress> etcdAddresses() {
+      if (!withService) {
+        return cluster.etcdAddresses();
+      }
+      return etcdPorts.values().stream()
+          .map(port -> new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+          .toList();
     }
 
     private void upgrade(CheckedLoad load) throws IOException, InterruptedException {
       String oldVersion = oldVersion();
+      if (withService) {
+        orders = Optional.of(new OrderWorkload(cluster.endpoints(), seed));
+      }
       replace(ON_ROCKSDB, Release.NEW, load);
       replace(2, Release.NEW, load);
       replace(2, Release.OLD, load);
@@ -215,9 +253,21 @@ final class UpgradeCommand implements Callable<Integer> {
       boolean led = rolling.stop(node);
       start(node, release);
       awaitReady();
+      orders.ifPresent(workload -> runServiceOn(node, workload));
       System.out.printf(
           "node %d%s was %s%n",
           node, led ? ", which led," : "", release == Release.NEW ? "upgraded" : "rolled back");
+    }
+
+    /// Only the leader runs handlers, so a node must lead for its release to use the stored rows,
+    /// timers and results.
+    private void runServiceOn(int node, OrderWorkload workload) {
+      try (GrpcClient operator = cluster.client(cluster.endpoints()).connect()) {
+        await("node " + node + " to lead")
+            .ignoreExceptionsInstanceOf(DEngineException.class)
+            .untilAsserted(() -> operator.admin().transferLeadership(node));
+      }
+      workload.awaitAcknowledged(SERVICE_COMMANDS_PER_STEP);
     }
 
     private void start(int node, Release release) throws IOException {
@@ -227,13 +277,22 @@ final class UpgradeCommand implements Callable<Integer> {
         upgraded.remove(node);
       }
       cluster.reconfigure(this::settings);
-      cluster.launchWith(node, release == Release.NEW ? setup.launcher() : oldLauncher);
+      Path launcher = release == Release.NEW ? setup.launcher() : oldLauncher;
+      if (withService) {
+        List<String> options =
+            Installation.of(launcher).orElseThrow().jvmOptionsFor(OrdersNode.class);
+        String etcd = "127.0.0.1:" + etcdPorts.computeIfAbsent(node, _ -> TestPorts.port());
+        cluster.launchWith(node, options, OrdersNode.class, List.of(etcd));
+      } else {
+        cluster.launchWith(node, launcher);
+      }
       cluster.start(node);
     }
 
-    /// The first line continues the table `[cluster]`. Release 0.2.0 does not know that setting.
+    /// The first two lines continue the table `[cluster]`. Release 0.2.0 knows neither setting.
     private String settings(int node) {
       return """
+      %s
       %s
       [monitoring]
       http_address = "%s"
@@ -242,6 +301,7 @@ final class UpgradeCommand implements Callable<Integer> {
       """
           .formatted(
               hold.isYes() && upgraded.contains(node) ? "auto_upgrade = false" : "",
+              withService ? "serve_clients = true" : "",
               port(node).address(),
               SMALL_SNAPSHOTS,
               setup.settings());

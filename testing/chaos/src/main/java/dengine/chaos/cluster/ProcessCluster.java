@@ -229,14 +229,21 @@ public final class ProcessCluster implements ClusterUnderTest {
   ///
   /// @param main gets the configuration file, and then the given arguments
   public void launchWith(int node, Class<?> main, List<String> arguments) {
+    launchWith(node, List.of(), main, arguments);
+  }
+
+  /// Like [#launchWith(int,Class,List)], with further JVM options such as another class path.
+  public void launchWith(int node, List<String> jvmOptions, Class<?> main, List<String> arguments) {
     String[] all =
         Stream.concat(Stream.of(config(node).toString()), arguments.stream())
             .toArray(String[]::new);
     launchers.put(
         node,
-        options ->
-            Launcher.java(List.of(options.split(" ", -1)), main.getName(), all)
-                .environment("MALLOC_ARENA_MAX", "2"));
+        common -> {
+          List<String> options = new ArrayList<>(List.of(common.split(" ", -1)));
+          options.addAll(jvmOptions);
+          return Launcher.java(options, main.getName(), all).environment("MALLOC_ARENA_MAX", "2");
+        });
   }
 
   private Function<String, Launcher> script(int node, Path script) {

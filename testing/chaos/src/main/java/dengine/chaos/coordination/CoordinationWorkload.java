@@ -6,6 +6,7 @@ import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ClusterUnderTest;
 import dengine.chaos.coordination.Findings.Subject;
 import dengine.chaos.workload.Anomaly;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,10 +56,16 @@ public final class CoordinationWorkload implements AutoCloseable {
   ///
   /// @param anomaly what the clients pretend
   public static CoordinationWorkload on(ClusterUnderTest cluster, Anomaly anomaly, long seed) {
+    return on(cluster, cluster.etcdAddresses(), anomaly, seed);
+  }
+
+  /// The same for nodes that serve etcd's protocol on ports of its own.
+  public static CoordinationWorkload on(
+      ClusterUnderTest cluster, List<InetSocketAddress> etcdAddresses, Anomaly anomaly, long seed) {
     List<Coordinator> clients = new ArrayList<>();
     clients.add(new NativeCoordinator(cluster.connectForCoordination()));
-    if (!cluster.etcdAddresses().isEmpty()) {
-      clients.add(new EtcdCoordinator(cluster.etcdAddresses()));
+    if (!etcdAddresses.isEmpty()) {
+      clients.add(new EtcdCoordinator(etcdAddresses));
     }
     return new CoordinationWorkload(clients, anomaly, seed);
   }

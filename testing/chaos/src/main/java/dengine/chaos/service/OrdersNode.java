@@ -1,0 +1,33 @@
+package dengine.chaos.service;
+
+import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EmbeddedService;
+import dengine.etcd.EtcdServer;
+import dengine.server.config.ServerConfig;
+import java.nio.file.Path;
+
+/// An application with the store, etcd's protocol and the service [Orders].
+///
+/// It also runs on earlier releases, so it may use only the API of 0.5.0.
+public final class OrdersNode {
+
+  private OrdersNode() {}
+
+  /// Takes the configuration file and etcd's address, and runs until it is stopped.
+  public static void main(String[] arguments) {
+    EmbeddedEngine engine =
+        EmbeddedEngine.builder(ServerConfig.load(Path.of(arguments[0])))
+            .service(Orders.SERVICE)
+            .serve(EtcdServer.at(arguments[1]))
+            .start();
+    EmbeddedService<Orders, Orders.Change> orders = engine.service(Orders.SERVICE);
+    orders.consume(
+        "confirmations",
+        event -> {
+          if (event.value() instanceof Orders.Shipped(long id)) {
+            orders.submit(new Orders.Confirm(id));
+          }
+        });
+    engine.runUntilShutdown();
+  }
+}
