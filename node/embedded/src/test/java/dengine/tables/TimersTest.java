@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -110,6 +111,58 @@ final class TimersTest {
 
       awaitFired(bank, 2);
       assertThat(gauge(cluster.node(1), "dengine.service.timers")).isOne();
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aLeaderThatHasLostTrackOfTheOtherClocksDoesNotFallBackOnItsOwn() {
+    var skipped = new AtomicLong();
+    Clock wrong =
+        new Clock() {
+          @Override
+          public long nanoTime() {
+            return System.nanoTime() + skipped.get();
+          }
+
+          @Override
+          public long wallMillis() {
+            return System.currentTimeMillis() + YEAR.toMillis();
+          }
+        };
+    try (var cluster = new TablesCluster(directory, 3)) {
+      cluster.set("raft.election.election_timeout_min", "7s");
+      cluster.customize((id, builder) -> builder.clock(id == 1 ? wrong : Clock.SYSTEM));
+      cluster.startAll(Bank.SERVICE).elect(1);
+      var bank = cluster.node(1).service(Bank.SERVICE);
+      Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
+      bank.submit(new RemindAt("tomorrow", tomorrow));
+
+      // The peers' reports expire, but the leader stays in office.
+      skipped.addAndGet(Duration.ofMillis(5100).toNanos());
+
+      assertThat(bank.submit(new Remind("other", YEAR))).isBefore(tomorrow);
+      assertThat(bank.read(Bank::fired)).isZero();
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void nodesThatShareAClockSeeItsStepsAtOnce() {
+    var shared = new AheadClock(new AtomicLong());
+    try (var cluster = new TablesCluster(directory, 3)) {
+      cluster.customize((id, builder) -> builder.clock(shared)).startAll(Bank.SERVICE);
+
+      long fired = 0;
+      for (long step : new long[] {20, 300, 5000, 5000, 60_000, YEAR.toMillis()}) {
+        var bank = cluster.node(1 + (int) (fired % 3)).service(Bank.SERVICE);
+        bank.submit(new RemindAt("due", Instant.ofEpochMilli(shared.wallMillis() + step)));
+        shared.millis.addAndGet(step);
+        Instant stepped = Instant.ofEpochMilli(shared.wallMillis());
+
+        assertThat(bank.submit(new Remind("other", YEAR))).isAfterOrEqualTo(stepped);
+        assertThat(bank.read(Bank::fired)).isEqualTo(++fired);
+      }
     }
   }
 

@@ -26,7 +26,8 @@ public interface ServiceSupport {
   boolean deliver(int from, Message.Forward.Propose proposal);
 
   /// The time that the wall clocks of a majority of the voters have reached, in milliseconds since
-  /// 1970; empty while too few of them are heard.
+  /// 1970; empty while too few of them are heard, and for a round trip after this node's clock has
+  /// made a step.
   OptionalLong timeOfDay();
 
   /// The wall clock of the leader; empty unless that is another node, which this one hears.

@@ -130,7 +130,7 @@ public final class ReplicaCoordinator {
         new DigestComparison(self, supported::mayHaveOtherDigests, machine.newestVersion());
     this.application = ApplicationCode.of(machine);
     this.schemas = new MemberSchemas(application, storage.meta());
-    this.clocks = new MajorityClock(self, clock);
+    this.clocks = new MajorityClock(self, clock, () -> loop.run(this::announce));
     this.turns = new SnapshotTurns(self, reports);
     this.time = new TimeRecorder(raft, loop, reports, machine.usesClusterTime());
     this.versions =
@@ -358,7 +358,7 @@ public final class ReplicaCoordinator {
   private void received(int from, PeerReport report, long now) {
     Optional<PeerReport> before = reports.current(from);
     reports.add(from, report, now);
-    clocks.reported(from, report.wallMillis(), now);
+    clocks.reported(from, report.wallMillis(), report.clockCheck(), now);
     guard.reported(from, report);
     // An older copy of the directory may not know the leader as a member.
     if (policy.syncsBeforeAcknowledging && hasLost(report.acknowledged())) {
@@ -393,6 +393,7 @@ public final class ReplicaCoordinator {
     if (before
         .filter(last -> last.suspicion() == report.suspicion())
         .filter(last -> last.application().schemaHash() == schema)
+        .filter(last -> last.clockCheck().asked() == report.clockCheck().asked())
         .isEmpty()) {
       sendReport(from);
     }
@@ -574,7 +575,9 @@ public final class ReplicaCoordinator {
             guard.terms(),
             turns.announced(),
             clock.wallMillis(),
-            schemas.reportTo(to, its, versions.isReplaying()));
+            schemas.reportTo(to, its, versions.isReplaying()),
+            new PeerReport.ClockCheck(
+                clocks.asked(), its.map(last -> last.clockCheck().asked()).orElse(0)));
     loop.components().transport().send(to, report.toMessage());
   }
 

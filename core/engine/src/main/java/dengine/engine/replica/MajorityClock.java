@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import dengine.engine.replica.PeerReport.ClockCheck;
 import java.util.concurrent.TimeUnit;
 
 /// The time of day that the wall clocks of a majority of the voters have reached. With three or
@@ -14,67 +15,200 @@ import java.util.concurrent.TimeUnit;
 /// absent: then a clock that is behind holds it back. Thread-safe.
 ///
 /// A peer's clock is known from its last report, and is continued with this node's monotonic clock.
-/// The report's travel time makes it seem a little behind, never ahead.
+/// The report's travel time makes it seem a little behind, so a clock that is very close to this
+/// node's counts as equal to it.
+///
+/// When this node's wall clock makes a step, the others may have made it too, as they do in a test
+/// with a shared clock. The time is then unknown until they have answered a [ClockCheck].
 public final class MajorityClock {
 
   /// After this time without a report, a peer's clock may have been corrected.
   private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /// Clocks that differ by up to this much are equal, and a change up to this size is not a step.
+  private static final long TOLERANCE_MILLIS = 50;
+
+  /// Release 0.5.0 answers no check, but by this time it has sent its regular report.
+  private static final long CONFIRMATION_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
+
+  /// A report that is up to this much behind may only have been delayed. It is ignored while an
+  /// equal reading is younger than [#EQUAL_NANOS].
+  private static final long MAX_DELAY_MILLIS = 1000;
+
+  private static final long EQUAL_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /// A clock that runs at the wrong rate makes another step before each answer is used. Callers
+  /// wait for only so many checks, if each follows the one before within [#REPEAT_NANOS].
+  private static final int MAX_REPEATS = 4;
+
+  private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long NANOS_PER_MILLI = 1_000_000;
 
+  /// The latest step of this node's wall clock.
+  ///
+  /// @param offset the wall clock minus the monotonic clock, in milliseconds
+  /// @param deadline until when callers wait for the peers
+  private record Step(int number, long offset, long deadline) {}
+
   /// @param wallMillis [PeerReport#NO_CLOCK] if the peer's release does not report it
-  private record Reading(long wallMillis, long receivedAt) {}
+  /// @param step the number of this node's latest step when the report arrived
+  /// @param answered the number of the latest step that the peer had been asked about
+  private record Reading(
+      long wallMillis, long receivedAt, int step, int answered, boolean wasEqual) {
+
+    boolean isCurrent(long now) {
+      return now - receivedAt <= CURRENT_NANOS;
+    }
+
+    boolean isEqualSince(Step latest) {
+      return wallMillis == PeerReport.NO_CLOCK || (wasEqual && step == latest.number);
+    }
+
+    /// Whether the report may have been sent before the step.
+    boolean mayPrecede(Step latest) {
+      return !isEqualSince(latest) && (step != latest.number || answered != latest.number);
+    }
+
+    long millis(Step latest, long own, long now) {
+      return isEqualSince(latest) ? own : wallMillis + (now - receivedAt) / NANOS_PER_MILLI;
+    }
+  }
 
   private final int self;
   private final Clock clock;
+  private final Runnable sendReports;
   private final Map<Integer, Reading> peers = new ConcurrentHashMap<>();
 
-  public MajorityClock(int self, Clock clock) {
+  // Changed under the lock of `this`, which is only taken after a step.
+  private volatile Step step;
+  private volatile int asked;
+  private long askedAt;
+
+  /// The number of checks in a row since a caller last got the time.
+  private volatile int repeats;
+
+  /// @param sendReports makes the node send its reports soon; any thread, and must not block
+  public MajorityClock(int self, Clock clock, Runnable sendReports) {
     this.self = self;
     this.clock = clock;
+    this.sendReports = sendReports;
+    long now = clock.nanoTime();
+    this.step = new Step(0, offset(clock.wallMillis(), now), now);
+  }
+
+  /// The number of the latest step that the peers are asked about; 0 if there is none.
+  public int asked() {
+    return asked;
   }
 
   /// Records the clock in a peer's report.
-  public void reported(int peer, long wallMillis, long now) {
-    peers.values().removeIf(reading -> now - reading.receivedAt > CURRENT_NANOS);
-    peers.put(peer, new Reading(wallMillis, now));
+  public void reported(int peer, long wallMillis, ClockCheck check, long now) {
+    long own = clock.wallMillis();
+    Step latest = latestStep(own, clock.nanoTime());
+    peers.values().removeIf(reading -> !reading.isCurrent(now));
+    long behind = wallMillis == PeerReport.NO_CLOCK ? 0 : own - wallMillis;
+    Reading before = peers.get(peer);
+    boolean seemsDelayed =
+        behind > TOLERANCE_MILLIS
+            && behind <= MAX_DELAY_MILLIS
+            && before != null
+            && before.isEqualSince(latest)
+            && now - before.receivedAt < EQUAL_NANOS;
+    if (!seemsDelayed) {
+      boolean isEqual = Math.abs(behind) <= TOLERANCE_MILLIS;
+      peers.put(peer, new Reading(wallMillis, now, latest.number, check.answered(), isEqual));
+    }
   }
 
-  /// Milliseconds since 1970; empty while too few voters are heard. A peer whose release reports no
-  /// clock is assumed to agree with this node.
+  /// Milliseconds since 1970; empty while too few voters are heard, and for a round trip after a
+  /// step. A peer whose release reports no clock is assumed to agree with this node.
   public OptionalLong millis(Membership members) {
     long own = clock.wallMillis();
     long now = clock.nanoTime();
+    Step latest = latestStep(own, now);
     List<Integer> voters =
         members.outgoing().isEmpty()
             ? members.voters()
             : members.members().stream().filter(members::isVoter).toList();
     long[] known = new long[voters.size()];
     int count = 0;
+    int equal = 0;
+    boolean isInDoubt = false;
     for (int voter : voters) {
-      OptionalLong its = voter == self ? OptionalLong.of(own) : ofPeer(voter, own, now);
-      if (its.isPresent()) {
-        known[count++] = its.getAsLong();
+      Reading reading = voter == self ? null : peers.get(voter);
+      if (voter == self) {
+        known[count++] = own;
+        equal++;
+      } else if (reading != null && reading.isCurrent(now)) {
+        known[count++] = reading.millis(latest, own, now);
+        equal += reading.isEqualSince(latest) ? 1 : 0;
+        isInDoubt |= reading.mayPrecede(latest);
       }
     }
     int majority = voters.size() / 2 + 1;
-    Arrays.sort(known, 0, count);
-    return count < majority ? OptionalLong.empty() : OptionalLong.of(known[count - majority]);
-  }
-
-  /// The wall clock of another member; empty if it is not heard.
-  public OptionalLong ofPeer(int peer) {
-    return ofPeer(peer, clock.wallMillis(), clock.nanoTime());
-  }
-
-  private OptionalLong ofPeer(int peer, long own, long now) {
-    Reading reading = peers.get(peer);
-    if (reading == null || now - reading.receivedAt > CURRENT_NANOS) {
+    if (count < majority || awaitsAnswers(isInDoubt && equal < majority, latest, now)) {
       return OptionalLong.empty();
     }
-    return OptionalLong.of(
-        reading.wallMillis == PeerReport.NO_CLOCK
-            ? own
-            : reading.wallMillis + (now - reading.receivedAt) / NANOS_PER_MILLI);
+    Arrays.sort(known, 0, count);
+    return OptionalLong.of(known[count - majority]);
+  }
+
+  /// The wall clock of another member; empty if it is not heard, and after a step until all peers
+  /// have answered. Otherwise a caller would use it in place of a [#millis] that is about to be
+  /// known.
+  public OptionalLong ofPeer(int peer) {
+    long own = clock.wallMillis();
+    long now = clock.nanoTime();
+    Step latest = latestStep(own, now);
+    Reading reading = peers.get(peer);
+    if (reading == null || !reading.isCurrent(now)) {
+      return OptionalLong.empty();
+    }
+    boolean isInDoubt =
+        peers.values().stream().anyMatch(it -> it.isCurrent(now) && it.mayPrecede(latest));
+    return awaitsAnswers(isInDoubt, latest, now)
+        ? OptionalLong.empty()
+        : OptionalLong.of(reading.millis(latest, own, now));
+  }
+
+  private Step latestStep(long own, long now) {
+    Step last = step;
+    return Math.abs(offset(own, now) - last.offset) <= TOLERANCE_MILLIS ? last : noticeStep();
+  }
+
+  /// Reads the clocks again, because a pause between two readings looks like a step.
+  private synchronized Step noticeStep() {
+    long now = clock.nanoTime();
+    long offset = offset(clock.wallMillis(), now);
+    Step last = step;
+    if (Math.abs(offset - last.offset) > TOLERANCE_MILLIS) {
+      step = new Step(last.number + 1, offset, now + CONFIRMATION_NANOS);
+    }
+    return step;
+  }
+
+  private static long offset(long wallMillis, long nanoTime) {
+    return wallMillis - nanoTime / NANOS_PER_MILLI;
+  }
+
+  private boolean awaitsAnswers(boolean isInDoubt, Step latest, long now) {
+    boolean waits = isInDoubt && now - latest.deadline < 0 && ask(latest, now);
+    if (!waits && repeats != 0) {
+      repeats = 0;
+    }
+    return waits;
+  }
+
+  /// Returns whether the answers are worth waiting for.
+  private synchronized boolean ask(Step latest, long now) {
+    int inARow = repeats;
+    if (latest.number - asked > 0) {
+      inARow = now - askedAt < REPEAT_NANOS ? inARow + 1 : 1;
+      repeats = inARow;
+      asked = latest.number;
+      askedAt = now;
+      sendReports.run();
+    }
+    return inARow <= MAX_REPEATS;
   }
 }

@@ -40,6 +40,7 @@ import java.util.regex.Pattern;
 /// @param snapshotTurn always [SnapshotTurn#NONE] from release 0.3.0
 /// @param wallMillis the sender's wall clock; [#NO_CLOCK] from releases up to 0.4.0
 /// @param application [Application#UNKNOWN] from releases up to 0.4.0
+/// @param clockCheck [ClockCheck#NONE] from releases up to 0.5.0
 public record PeerReport(
     String release,
     ClusterVersion newest,
@@ -61,7 +62,8 @@ public record PeerReport(
     LogTerms committed,
     SnapshotTurn snapshotTurn,
     long wallMillis,
-    Application application) {
+    Application application,
+    ClockCheck clockCheck) {
 
   /// Stands for the wall clock of a release that does not report it.
   public static final long NO_CLOCK = Long.MIN_VALUE;
@@ -107,6 +109,14 @@ public record PeerReport(
     public static final Application UNKNOWN = new Application(false, 0, 0, "");
   }
 
+  /// Asks for a report at once, because the sender's wall clock has made a step.
+  ///
+  /// @param asked a number that changes with each such request
+  /// @param answered the `asked` in the receiver's last report
+  public record ClockCheck(int asked, int answered) {
+    public static final ClockCheck NONE = new ClockCheck(0, 0);
+  }
+
   /// Whether a message carries a report.
   public static boolean isCarriedBy(Message message) {
     return message instanceof Message.Transfer.Piece chunk
@@ -125,7 +135,8 @@ public record PeerReport(
                 + zone.length
                 + name.length
                 + 24 * (latest.size() + replies.size())
-                + committed.encodedBytes());
+                + committed.encodedBytes()
+                + (clockCheck.equals(ClockCheck.NONE) ? 0 : 2 * Integer.BYTES));
     out.put((byte) name.length).put(name).putInt(newest.engine()).putInt(newest.stateMachine());
     int flags = (holdsUpgrade ? 1 : 0) | (lostEntries ? 2 : 0);
     flags |= (candidacy.drained ? 16 : 0) | (candidacy.hearsQuorum ? 32 : 0);
@@ -149,6 +160,9 @@ public record PeerReport(
     out.putInt(schema.length).put(schema);
     latest.forEach(checkpoint -> out.putLong(checkpoint.outcomes()));
     replies.forEach(checkpoint -> out.putLong(checkpoint.outcomes()));
+    if (!clockCheck.equals(ClockCheck.NONE)) {
+      out.putInt(clockCheck.asked).putInt(clockCheck.answered);
+    }
     return new Message.Transfer.Piece(0, Position.ORIGIN, MAGIC, 0, out.array());
   }
 
@@ -169,8 +183,9 @@ public record PeerReport(
     ClusterVersion newest = new ClusterVersion(in.getInt(), in.getInt());
     int flags = in.get();
     int health = Byte.toUnsignedInt(in.get());
-    PeerReport report =
-        new PeerReport(
+    List<Checkpoint> latest = new ArrayList<>();
+    List<Checkpoint> replies = new ArrayList<>();
+    return new PeerReport(
             RELEASE.matcher(release).matches() ? release : "unknown",
             newest,
             (flags & 1) != 0,
@@ -185,8 +200,8 @@ public record PeerReport(
             in.getLong(),
             new Acknowledged(in.getLong(), in.getLong(), in.getLong()),
             (flags & 2) != 0,
-            checkpoints(in),
-            checkpoints(in),
+            checkpoints(in, latest),
+            checkpoints(in, replies),
             in.getLong(),
             new Candidacy(
                 Placement.received(Byte.toUnsignedInt(in.get()), text(in)),
@@ -195,12 +210,19 @@ public record PeerReport(
             in.hasRemaining() ? LogTerms.read(in) : LogTerms.NONE,
             snapshotTurn(flags),
             in.remaining() >= Long.BYTES ? in.getLong() : NO_CLOCK,
-            in.hasRemaining() ? application(in) : Application.UNKNOWN);
+            in.hasRemaining() ? application(in) : Application.UNKNOWN,
+            rest(in, latest, replies));
+  }
+
+  /// Adds the outcomes to the checkpoints, and returns what follows them.
+  private static ClockCheck rest(ByteBuffer in, List<Checkpoint> latest, List<Checkpoint> replies) {
     if (in.hasRemaining()) {
-      report.latest.replaceAll(it -> new Checkpoint(it.index(), it.digest(), in.getLong()));
-      report.replies.replaceAll(it -> new Checkpoint(it.index(), it.digest(), in.getLong()));
+      latest.replaceAll(it -> new Checkpoint(it.index(), it.digest(), in.getLong()));
+      replies.replaceAll(it -> new Checkpoint(it.index(), it.digest(), in.getLong()));
     }
-    return report;
+    return in.remaining() >= 2 * Integer.BYTES
+        ? new ClockCheck(in.getInt(), in.getInt())
+        : ClockCheck.NONE;
   }
 
   private static Application application(ByteBuffer in) {
@@ -220,12 +242,11 @@ public record PeerReport(
     return new String(text, StandardCharsets.US_ASCII);
   }
 
-  private static List<Checkpoint> checkpoints(ByteBuffer in) {
+  private static List<Checkpoint> checkpoints(ByteBuffer in, List<Checkpoint> checkpoints) {
     int count = Byte.toUnsignedInt(in.get());
     if (count > MAX_CHECKPOINTS) {
       throw new IllegalArgumentException(count + " checkpoints");
     }
-    List<Checkpoint> checkpoints = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       checkpoints.add(new Checkpoint(in.getLong(), in.getLong()));
     }

@@ -466,7 +466,8 @@ final class OwnHealthTest {
         LogTerms.NONE,
         SnapshotTurn.NONE,
         PeerReport.NO_CLOCK,
-        PeerReport.Application.UNKNOWN);
+        PeerReport.Application.UNKNOWN,
+        PeerReport.ClockCheck.NONE);
   }
 
   static PeerReport report(Health health, long heard, Checkpoint... latest) {
@@ -496,6 +497,7 @@ final class OwnHealthTest {
         LogTerms.NONE.with(new Position(5, 1)),
         SnapshotTurn.WAITING,
         PeerReport.NO_CLOCK,
-        PeerReport.Application.UNKNOWN);
+        PeerReport.Application.UNKNOWN,
+        PeerReport.ClockCheck.NONE);
   }
 }

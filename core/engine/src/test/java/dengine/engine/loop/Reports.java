@@ -37,6 +37,7 @@ final class Reports {
         LogTerms.NONE,
         turn,
         PeerReport.NO_CLOCK,
-        PeerReport.Application.UNKNOWN);
+        PeerReport.Application.UNKNOWN,
+        PeerReport.ClockCheck.NONE);
   }
 }

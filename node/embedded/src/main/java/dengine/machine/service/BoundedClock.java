@@ -21,21 +21,15 @@ final class BoundedClock {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private static final long MAX_LAG_MILLIS = 1000;
-  private static final long JUMP_MILLIS = 10_000;
-
-  /// The other nodes report their clocks once a second.
-  private static final long CONFIRMATION_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
-
-  private static final long NEVER = Long.MIN_VALUE;
 
   private record Waiting(long deadline, CompletableFuture<Long> time) {}
 
   private final Node node;
 
-  /// When this node's clock was first seen far ahead of the bound.
-  private volatile long jumpedAt = NEVER;
-
   private final Queue<Waiting> waiting = new LinkedBlockingQueue<>(Submitter.MAX_PENDING);
+
+  /// Whether a callback thread is submitting the commands that have waited.
+  private volatile boolean isReleasing;
 
   BoundedClock(Node node) {
     this.node = node;
@@ -43,14 +37,11 @@ final class BoundedClock {
 
   /// Empty while this node hears neither a majority nor another node that leads. The leader's clock
   /// is enough of a bound, because one of the two clocks is right. Also empty for a moment after
-  /// this node's clock has jumped ahead.
+  /// this node's clock has made a step.
   OptionalLong millis() {
     OptionalLong majority = node.services().timeOfDay();
     OptionalLong bound = majority.isPresent() ? majority : node.services().leadersTimeOfDay();
     long own = node.clock().wallMillis();
-    if (bound.isPresent() && awaitsConfirmation(own - bound.getAsLong())) {
-      return OptionalLong.empty();
-    }
     return bound.isEmpty()
         ? bound
         : OptionalLong.of(
@@ -59,20 +50,9 @@ final class BoundedClock {
                 : Math.min(bound.getAsLong(), own));
   }
 
-  /// After a jump of this node's clock, the others may have jumped too, and not have reported yet.
-  private boolean awaitsConfirmation(long millisAhead) {
-    long since = jumpedAt;
-    if (millisAhead < JUMP_MILLIS) {
-      if (since != NEVER && millisAhead < MAX_LAG_MILLIS) {
-        jumpedAt = NEVER;
-      }
-      return false;
-    }
-    long now = node.clock().nanoTime();
-    if (since == NEVER) {
-      jumpedAt = now;
-    }
-    return since == NEVER || now - since < CONFIRMATION_NANOS;
+  /// Like [#millis], but also empty while earlier commands wait, which must not be overtaken.
+  OptionalLong millisForCommand() {
+    return !waiting.isEmpty() || isReleasing ? OptionalLong.empty() : millis();
   }
 
   /// Completes in a later call of [#round].
@@ -89,13 +69,16 @@ final class BoundedClock {
 
   /// Ends the waits that are over, and returns the time of the next call.
   long round(long now) {
-    OptionalLong known = waiting.isEmpty() ? OptionalLong.empty() : millis();
+    int count = isReleasing ? 0 : waiting.size();
+    OptionalLong known = count == 0 ? OptionalLong.empty() : millis();
+    if (known.isPresent()) {
+      isReleasing = true;
+      node.executeCallback(() -> release(count, known));
+      return now + POLL_NANOS;
+    }
     for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
       Waiting one = all.next();
-      if (known.isPresent()) {
-        all.remove();
-        node.executeCallback(() -> one.time.complete(known.getAsLong()));
-      } else if (now - one.deadline >= 0) {
+      if (now - one.deadline >= 0) {
         all.remove();
         fail(
             one,
@@ -103,6 +86,24 @@ final class BoundedClock {
       }
     }
     return waiting.isEmpty() ? Long.MAX_VALUE : now + POLL_NANOS;
+  }
+
+  /// Ends the waits in their order. Each gets a time that was read after it began.
+  private void release(int firstCount, OptionalLong firstTime) {
+    try {
+      int count = firstCount;
+      for (OptionalLong time = firstTime; count > 0 && time.isPresent(); time = millis()) {
+        for (int i = 0; i < count; i++) {
+          Waiting one = waiting.poll();
+          if (one != null) {
+            one.time.complete(time.getAsLong());
+          }
+        }
+        count = waiting.size();
+      }
+    } finally {
+      isReleasing = false;
+    }
   }
 
   /// Ends all waits, because the node has stopped.

@@ -115,9 +115,9 @@ public final class ServiceWorker {
     return cursor;
   }
 
-  /// The time of day for a command's entry; empty while this node hears too few others.
+  /// The time of day for a command's entry; empty if the command has to wait for it.
   public OptionalLong timeOfDay() {
-    return clock.millis();
+    return clock.millisForCommand();
   }
 
   /// Waits for the [#timeOfDay] until a deadline.

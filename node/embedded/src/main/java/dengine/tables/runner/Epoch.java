@@ -100,14 +100,18 @@ final class Epoch<S, E> {
   ///
   /// @param growthInFlight of the batches that are proposed, and not known to be applied
   void begin(RunnerHost host, long wallMillis, long growthInFlight) {
-    timeOfDay = wallMillis;
-    if (wallMillis > header.timeOfDay || wallMillis < header.timeOfDay - MAX_STANDSTILL_MILLIS) {
-      header.timeOfDay = wallMillis;
-    }
+    setTimeOfDay(wallMillis);
     appliedIndex = host.appliedIndex();
     freeBytes = host.freeBytes() - growthInFlight;
     limitBytes = host.capacity().limitBytes();
     keys.dropExpired(clock.atLeast(parts.clock().nanoTime()));
+  }
+
+  void setTimeOfDay(long wallMillis) {
+    timeOfDay = wallMillis;
+    if (wallMillis > header.timeOfDay || wallMillis < header.timeOfDay - MAX_STANDSTILL_MILLIS) {
+      header.timeOfDay = wallMillis;
+    }
   }
 
   /// Events and results are not rejected on a full cluster, so a small quota limits them further.

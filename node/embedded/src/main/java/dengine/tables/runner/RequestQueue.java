@@ -65,6 +65,10 @@ final class RequestQueue {
     nanosPerRequest = 0;
   }
 
+  synchronized int size() {
+    return requests.size();
+  }
+
   synchronized boolean isEmpty() {
     return requests.isEmpty();
   }

@@ -165,6 +165,7 @@ public final class Runner<S, E> {
     if (running == null) {
       return takeOver(now);
     }
+    int queued = queue.size();
     OptionalLong timeOfDay = host.timeOfDay();
     Capacity capacity = host.capacity();
     // Each write takes more space while a snapshot keeps the old versions.
@@ -175,7 +176,7 @@ public final class Runner<S, E> {
     rows.stored.open(host.rows());
     long growth = inFlight.stream().mapToLong(batch -> Math.max(0, batch.growth)).sum();
     running.begin(host, timeOfDay.getAsLong(), growth);
-    runCalls(running, now);
+    runCalls(running, now, queued);
     return commit(running);
   }
 
@@ -250,21 +251,37 @@ public final class Runner<S, E> {
   }
 
   /// Fills the open batch. Timers and commands take turns.
-  private void runCalls(Epoch<S, E> running, long start) {
+  ///
+  /// @param queued the number of requests that were queued before the time of day was read
+  private void runCalls(Epoch<S, E> running, long start, int queued) {
     boolean more = true;
+    int admitted = queued;
     for (long now = start; more && hasRoom() && now - start < MAX_ROUND_NANOS; ) {
+      if (admitted == 0) {
+        admitted = admitMore(running);
+      }
       TimerRows.Stored timer = running.dueTimer(now);
       if (timer != null) {
         run(running, running.call(timer, null, now, onAbandoned));
         now = clock.nanoTime();
       }
-      current = hasRoom() ? queue.poll(now) : null;
+      current = admitted > 0 && hasRoom() ? queue.poll(now) : null;
       more = timer != null || current != null;
       if (current != null) {
+        admitted--;
         run(running, current, now);
         now = clock.nanoTime();
       }
     }
+  }
+
+  /// Reads the time of day again, so that no command sees a time from before it was submitted.
+  /// Returns the number of requests that may run with it.
+  private int admitMore(Epoch<S, E> running) {
+    int queued = queue.size();
+    OptionalLong timeOfDay = queued == 0 ? OptionalLong.empty() : host.timeOfDay();
+    timeOfDay.ifPresent(running::setTimeOfDay);
+    return timeOfDay.isPresent() ? queued : 0;
   }
 
   private boolean hasRoom() {

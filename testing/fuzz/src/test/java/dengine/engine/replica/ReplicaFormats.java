@@ -69,7 +69,8 @@ public final class ReplicaFormats {
         LogTerms.NONE.with(new Position(3, 1)).with(new Position(9, 4)),
         SnapshotTurn.WAITING,
         1000,
-        new PeerReport.Application(false, 5, 6, "theirs"));
+        new PeerReport.Application(false, 5, 6, "theirs"),
+        new PeerReport.ClockCheck(3, 4));
   }
 
   private static boolean check(PeerReport report) {

@@ -255,13 +255,77 @@ final class MistakesSimulationTest {
     assertFound(Bug.CLOCKS_ARE_NOT_COMPARED, MistakesSimulationTest::setOneClock, "time of day");
   }
 
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void theNextCommandSeesAStepOfAllClocks(long seed) {
+    var cluster = new ShopCluster(seed, Bug.NONE);
+    cluster.orderSome();
+
+    for (long step : new long[] {200, 900, 5000, 11_000, YEAR, 5000}) {
+      cluster.run(cluster.random.nextInt(1500));
+      cluster.simulated.ids().forEach(id -> cluster.machine(id).jumpClock(step));
+      long earliest = wallClocks(cluster).min().orElseThrow();
+
+      long now = timeOfDay(cluster, cluster.anyRunning());
+
+      assertThat(now).as("the time after a step of %d ms", step).isGreaterThan(earliest - 100);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aStepOfOneClockDoesNotMoveTheTimeOfDay(long seed) {
+    var cluster = new ShopCluster(seed, Bug.NONE);
+    cluster.orderSome();
+    int wrong = cluster.anyRunning();
+
+    for (long step : new long[] {300, 5000, YEAR}) {
+      cluster.machine(wrong).jumpClock(step);
+
+      long now = timeOfDay(cluster, wrong);
+
+      assertThat(now).isLessThan(wallClocks(cluster).sorted().toArray()[1] + 100);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void commandsThatWaitForTheOtherClocksKeepTheirOrder(long seed) {
+    var cluster = new ShopCluster(seed, Bug.NONE);
+    cluster.orderSome();
+    int leader = cluster.node(1).role().leader();
+    cluster.simulated.ids().forEach(id -> cluster.machine(id).jumpClock(5000));
+
+    for (int id = 100; id < 140; id++) {
+      var order = new ShopCluster.Order(id, 1);
+      cluster
+          .call(leader, replica -> CompletableFuture.completedFuture(replica.submitAsync(order)))
+          .join();
+    }
+    cluster.run(2000);
+
+    List<Integer> heard = new ArrayList<>();
+    var unused = subscribe(cluster, leader, heard);
+    cluster.run(500);
+    assertThat(heard).contains(100, 139).isSorted();
+  }
+
+  private static LongStream wallClocks(ShopCluster cluster) {
+    return cluster.simulated.ids().stream()
+        .mapToLong(id -> cluster.machine(id).process().wallMillis());
+  }
+
+  private static long timeOfDay(ShopCluster cluster, int node) {
+    return cluster.call(node, replica -> replica.submitAsync(new ShopCluster.Now())).join();
+  }
+
   private static void setOneClock(ShopCluster cluster) {
     int wrong = cluster.anyRunning();
     cluster.machine(wrong).jumpClock(cluster.random.nextBoolean() ? YEAR : -YEAR);
     for (int i = 0; i < 10; i++) {
       cluster.run(cluster.random.nextInt(3000));
       int node = i % 2 == 0 ? wrong : cluster.anyRunning();
-      long now = cluster.call(node, replica -> replica.submitAsync(new ShopCluster.Now())).join();
+      long now = timeOfDay(cluster, node);
       long right = cluster.machine(wrong % 3 + 1).process().wallMillis();
       assertThat(now - right).as("the time of day").isBetween(-1000L, 1000L);
     }

@@ -309,7 +309,8 @@ final class ShopCluster extends ScriptedCluster {
               application.replaying() && bug != Bug.VERSION_RISES_DURING_REPLAY,
               bug == Bug.SCHEMAS_ARE_NOT_COMPARED ? 0 : application.schemaHash(),
               application.heardSchemaHash(),
-              bug == Bug.SCHEMAS_ARE_NOT_COMPARED ? "" : application.schema()));
+              bug == Bug.SCHEMAS_ARE_NOT_COMPARED ? "" : application.schema()),
+          it.clockCheck());
     }
 
     private List<Checkpoint> inject(List<Checkpoint> checkpoints) {

@@ -1,0 +1,119 @@
+package dengine.engine.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.engine.replica.PeerReport.ClockCheck;
+import dengine.engine.spi.Clock;
+import dengine.raft.Membership;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The view of node 1, whose two peers have just reported the right time.
+final class MajorityClockTest implements Clock {
+
+  private static final Membership THREE = Membership.of(1, 2, 3);
+
+  private long elapsed;
+  private long ownError;
+  private int requests;
+  private final MajorityClock clocks = new MajorityClock(1, this, () -> requests++);
+
+  @Override
+  public long nanoTime() {
+    return elapsed * 1_000_000;
+  }
+
+  @Override
+  public long wallMillis() {
+    return right() + ownError;
+  }
+
+  @BeforeEach
+  void allAgree() {
+    report(2, right(), 0);
+    report(3, right(), 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {51, 900, 5000, 40_000_000_000L, -5000})
+  void afterAStepOfAllClocksOneAnswerIsEnough(long step) {
+    ownError = step;
+    assertThat(clocks.millis(THREE)).isEmpty();
+    assertThat(clocks.ofPeer(2)).isEmpty();
+    assertThat(requests).isOne();
+
+    report(2, wallMillis() - 3, clocks.asked());
+
+    assertThat(clocks.millis(THREE)).hasValue(wallMillis());
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {51, 900, 5000, 40_000_000_000L, -5000})
+  void aStepOfThisClockAloneDoesNotMoveTheTime(long step) {
+    ownError = step;
+    assertThat(clocks.millis(THREE)).isEmpty();
+
+    report(2, right(), clocks.asked());
+    report(3, right(), clocks.asked());
+
+    assertThat(clocks.millis(THREE)).hasValue(right());
+  }
+
+  @Test
+  void reportsThatMayBeOlderThanTheStepCountOnlyAfterAWait() {
+    ownError = 5000;
+    report(2, right(), 0);
+    report(3, right(), 0);
+
+    elapsed += 1499;
+    assertThat(clocks.millis(THREE)).isEmpty();
+    elapsed += 1;
+    assertThat(clocks.millis(THREE)).hasValue(right());
+  }
+
+  @Test
+  void slowReportsNeverMakeACallerWait() {
+    for (int second = 1; second <= 5; second++) {
+      elapsed += 1000;
+      report(2, right() - 300, 0);
+      report(3, right() - 300, 0);
+
+      assertThat(clocks.millis(THREE)).hasValue(second < 3 ? right() : right() - 300);
+    }
+    assertThat(requests).isZero();
+  }
+
+  @Test
+  void aClockThatRacesDoesNotStarveItsCallers() {
+    OptionalLong time = OptionalLong.empty();
+    for (int poll = 0; poll < 10 && time.isEmpty(); poll++) {
+      elapsed += 10;
+      ownError += 1000;
+      time = clocks.millis(THREE);
+      report(2, right(), clocks.asked());
+      report(3, right(), clocks.asked());
+    }
+
+    assertThat(time).hasValue(right());
+  }
+
+  @Test
+  void thisClockIsNoSubstituteForAMajority() {
+    elapsed += 5001;
+
+    assertThat(clocks.millis(THREE)).isEmpty();
+    assertThat(clocks.ofPeer(2)).isEmpty();
+  }
+
+  private long right() {
+    return 1_700_000_000_000L + elapsed;
+  }
+
+  private void report(int peer, long wallMillis, int answered) {
+    clocks.reported(peer, wallMillis, new ClockCheck(0, answered), nanoTime());
+  }
+}
