@@ -99,6 +99,20 @@ final class DiscardTest {
     snapshots.retain(1);
   }
 
+  /// Release 0.4.0 does not know the file, so it stays while that release receives a snapshot.
+  @Test
+  void aVoidRecordOfADiscardIsDeletedAtTheNextStart() {
+    try (FileStorageEngine engine = open(disk)) {
+      engine.snapshotFiles().discard(APPLIED);
+      TestParts.take(engine.snapshots(), disk, new Position(10, 1));
+    }
+    assertThat(disk.files()).contains(DIRECTORY.resolve("NOSTATE"));
+
+    open(disk).close();
+
+    assertThat(disk.files()).doesNotContain(DIRECTORY.resolve("NOSTATE"));
+  }
+
   @Test
   void discardingIsProposedOnlyIfItMakesTheDifference() {
     try (FileStorageEngine engine = open(disk)) {

@@ -66,6 +66,8 @@ final class MistakenIdentityTest {
 
     awaitWarning("127.0.1.3", "rejects this node, because the cluster has replaced its data");
     awaitWarning("127.0.1.1", "rejected a connection of node 3");
+    awaitWarning("127.0.1.1", "The process connects from 127.0.");
+    awaitWarning("127.0.1.1", "its configured address is 127.0.1.3:");
     production.write("last");
     assertThat(production.get(3).status().lastIndex()).isEqualTo(last);
     assertThat(production.get(3).node().notReadyReason()).isPresent();

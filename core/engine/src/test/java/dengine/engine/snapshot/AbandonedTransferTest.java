@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.raft.Event;
 import dengine.raft.Message;
 import java.time.Duration;
+import dengine.raft.Effect;
 import org.junit.jupiter.api.Test;
 
 /// Transfers that were offered or started and cannot complete any more.
@@ -25,6 +26,21 @@ final class AbandonedTransferTest extends TransferHosts {
 
     assertThat(host(2).heard(Event.SnapshotFetched.class))
         .containsExactly(new Event.SnapshotFetched(point(50)));
+  }
+
+  @Test
+  void anOfferThatCrossesTheEndOfItsTransferStartsNoSecondOne() {
+    host(1).has(50, 100);
+    host(2);
+    host(1).sendTo(2, 7);
+    settle();
+    Message.OfferSnapshot repeated = said(1, Message.OfferSnapshot.class).getFirst();
+
+    host(2).transfers.fetch(new Effect.FetchSnapshot(1, repeated));
+    pass(Duration.ofSeconds(11));
+
+    assertThat(host(2).heard(Event.SnapshotFetched.class)).hasSize(1);
+    assertThat(host(2).heard(Event.FetchFailed.class)).isEmpty();
   }
 
   @Test

@@ -159,6 +159,35 @@ final class StatusCommandTest {
         .containsPattern("9 +h:9 +removed from the cluster +1 +9 +9 +9 +\\? +\\? +\\? ");
   }
 
+  @Test
+  void aNodeThatTheLeaderRejectsLacksTheWholeLog() {
+    shell.reports.set(0, rejected("node 2 rejects this node, because it was replaced"));
+
+    shell.run("status");
+    assertThat(shell.out).containsPattern("1 +h:1 +follower +1 +9 +9 +9 +120 ");
+
+    shell.run("status", "-o", "json");
+    assertThat(shell.out).containsPattern("\"lag\": ?120\\b");
+  }
+
+  @Test
+  void aRejectionByAFollowerDoesNotChangeTheLag() {
+    shell.reports.set(0, rejected("node 3 rejects this node, because it was replaced"));
+
+    shell.run("status");
+
+    assertThat(shell.out).containsPattern("1 +h:1 +follower +1 +9 +9 +9 +0 ");
+  }
+
+  private static NodeReport rejected(String warning) {
+    var details =
+        new NodeReport.Details(
+            1, Optional.empty(), 0, 0, 0, 0, 0, false, List.of(warning), Optional.empty(), "",
+            List.of(), Optional.empty(), List.of());
+    return new NodeReport.Reachable(
+        "h:1", 1, 0xbeef, "follower", 1, 0, 9, 9, 9, MEMBER, List.of(), Optional.of(details));
+  }
+
   private static NodeReport node(int id, NodeReport.Standing standing) {
     return new NodeReport.Reachable(
         "h:" + id, id, 0xbeef, "learner", 1, 0, 9, 9, 9, standing, List.of(), Optional.empty());
