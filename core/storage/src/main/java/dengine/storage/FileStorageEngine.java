@@ -145,7 +145,7 @@ public final class FileStorageEngine implements StorageEngine {
       SnapshotCoverage.require(directory, log.recovered().log(), snapshots);
       // Only now: after a failed start, the operator may put a missing manifest back.
       snapshots.deleteUnusedParts(found);
-      if (identity.isEmpty()) {
+      if (identity.isEmpty() || snapshots.discarded().isEmpty()) {
         snapshots.forgetDiscard();
       }
       snapshots.finishDiscard();
