@@ -40,6 +40,9 @@ public final class SnapshotReceiver {
   private final Transport transport;
   private @Nullable Incoming incoming;
 
+  /// The last transfer that has succeeded.
+  private @Nullable Incoming finished;
+
   /// A transfer in progress.
   private static final class Incoming {
     final SnapshotStore.Receiving file;
@@ -94,6 +97,9 @@ public final class SnapshotReceiver {
   /// behind until the transfer times out.
   void fetch(Effect.FetchSnapshot fetch) {
     Message.OfferSnapshot offer = fetch.offer();
+    if (hasJustFinished(fetch)) {
+      return;
+    }
     Incoming transfer = incoming;
     if (transfer != null) {
       Position position = offer.point().position();
@@ -111,6 +117,16 @@ public final class SnapshotReceiver {
       close(transfer);
     }
     begin(fetch);
+  }
+
+  /// A repeated offer may reach the core before the news that its transfer is complete. The sender
+  /// has ended that transfer, so a second one could only fail.
+  private boolean hasJustFinished(Effect.FetchSnapshot fetch) {
+    Incoming last = finished;
+    return last != null
+        && last.from == fetch.from()
+        && last.offer.equals(fetch.offer())
+        && node.clock().nanoTime() - last.heardAt < node.options().pieceTimeout().toNanos();
   }
 
   /// A chunk has arrived. Chunks from an earlier sender of the same file are accepted, too.
@@ -302,6 +318,8 @@ public final class SnapshotReceiver {
     beforeDurable.accept(transfer.from, transfer.position().index());
     Snapshot whole = transfer.file.finish();
     close(transfer);
+    transfer.heardAt = node.clock().nanoTime(); // the verification may have taken long
+    finished = transfer;
     node.counters().received.increment();
     sendEnd(transfer.from, transfer.offer, true, "");
     log(Logger.Level.INFO, "snapshot-fetched", transfer.from, transfer.offer, "complete");
