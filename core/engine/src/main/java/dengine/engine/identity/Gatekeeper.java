@@ -12,8 +12,9 @@ public interface Gatekeeper {
 
   /// Checks a connection when its sender has stated its credentials, and again with each packet.
   ///
+  /// @param origin the host from which the connection comes, for the log
   /// @return why the transport must end the connection and tell its sender; null to keep it
-  @Nullable Rejection check(int from, Credentials sender);
+  @Nullable Rejection check(int from, Credentials sender, String origin);
 
   /// Whether the transport may pass this message to the node.
   boolean admits(int from, Credentials sender, Message message);

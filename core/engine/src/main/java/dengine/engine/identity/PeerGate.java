@@ -115,7 +115,7 @@ public final class PeerGate implements Gatekeeper {
   }
 
   @Override
-  public @Nullable Rejection check(int from, Credentials sender) {
+  public @Nullable Rejection check(int from, Credentials sender, String origin) {
     if (!isUsed) {
       isUsed = true;
     }
@@ -131,7 +131,7 @@ public final class PeerGate implements Gatekeeper {
           case OLD_RELEASE -> Rejection.OLD_RELEASE;
         };
     if (why != null) {
-      rejections.rejects(from, why, host.nanoTime());
+      rejections.rejects(from, sender, origin, why, host.nanoTime());
     }
     return why;
   }

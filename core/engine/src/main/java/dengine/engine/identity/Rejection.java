@@ -54,6 +54,12 @@ public enum Rejection {
     return explanation;
   }
 
+  /// How the warning begins in the status of a node that this peer rejects. `dengine status` looks
+  /// for it, also in the status of earlier releases.
+  public static String byPeer(int peer) {
+    return "node " + peer + " rejects this node";
+  }
+
   /// Empty for a code of a later release.
   public static Optional<Rejection> of(String code) {
     return Stream.of(values()).filter(rejection -> rejection.code.equals(code)).findFirst();

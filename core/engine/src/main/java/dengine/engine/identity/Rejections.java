@@ -4,6 +4,7 @@ import java.lang.System.Logger;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.function.Predicate;
 
 /// The connections that a node has rejected lately, and its own that were rejected, for the log and
@@ -20,6 +21,8 @@ final class Rejections {
 
   private static final long LOG_NANOS = 60_000_000_000L;
 
+  private static final Pattern UNPRINTABLE = Pattern.compile("[^\\p{Graph}]|\"");
+
   /// @param isOwn whether the peer has rejected this node, and not the other way around
   private record Key(int peer, Rejection why, boolean isOwn) {}
 
@@ -35,8 +38,16 @@ final class Rejections {
     this.self = self;
   }
 
-  void rejects(int peer, Rejection why, long now) {
-    String text = "rejected a connection of node " + peer + ", because " + why.explanation();
+  void rejects(int peer, Credentials sender, String origin, Rejection why, long now) {
+    // The sender chooses its address, which must end neither the log line nor its quotes.
+    String address = UNPRINTABLE.matcher(sender.address()).replaceAll("?");
+    String text =
+        "rejected a connection of node %d, because %s. The process connects from %s%s"
+            .formatted(
+                peer,
+                why.explanation(),
+                origin,
+                address.isEmpty() ? "" : ", and its configured address is " + address);
     record(new Key(peer, why, false), "peer-rejected", text, now);
   }
 
@@ -44,7 +55,7 @@ final class Rejections {
     if (why == Rejection.REPLACED_DISK) {
       wasRejectedAsReplaced = true;
     }
-    String text = "node " + peer + " rejects this node, because " + why.explanation();
+    String text = Rejection.byPeer(peer) + ", because " + why.explanation();
     record(new Key(peer, why, true), "rejected-by-peer", text, now);
   }
 

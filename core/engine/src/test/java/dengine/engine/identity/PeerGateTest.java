@@ -49,7 +49,7 @@ final class PeerGateTest implements PeerGate.Host {
     echo(MEMBER);
 
     now += TIMEOUT.toNanos();
-    assertThat(gate.check(3, MEMBER)).isNull();
+    assertThat(gate.check(3, MEMBER, "10.0.0.3")).isNull();
     assertThat(RESPONSES).allMatch(response -> gate.admits(3, MEMBER, response));
     assertThat(sent).hasSize(1);
   }
@@ -63,7 +63,7 @@ final class PeerGateTest implements PeerGate.Host {
 
     echo(MEMBER);
 
-    assertThat(gate.check(3, copy)).isEqualTo(Rejection.COPY);
+    assertThat(gate.check(3, copy, "10.0.0.3")).isEqualTo(Rejection.COPY);
   }
 
   @Test
@@ -81,7 +81,7 @@ final class PeerGateTest implements PeerGate.Host {
     echo(MEMBER);
 
     assertThat(gate.admits(3, MEMBER, HEARTBEAT)).isTrue();
-    assertThat(gate.check(3, NEW_DISK)).isEqualTo(Rejection.DUPLICATE_ID);
+    assertThat(gate.check(3, NEW_DISK, "10.0.0.3")).isEqualTo(Rejection.DUPLICATE_ID);
     assertThat(gate.obstacleTo(takeOver)).isNotNull();
   }
 
@@ -102,7 +102,7 @@ final class PeerGateTest implements PeerGate.Host {
   void aNodeOfAnotherClusterIsRejectedWhateverItsLogSays() {
     Credentials foreign = new Credentials(8, true, 99, 4, 500, "three:1");
 
-    assertThat(gate.check(3, foreign)).isEqualTo(Rejection.OTHER_CLUSTER);
+    assertThat(gate.check(3, foreign, "10.0.0.3")).isEqualTo(Rejection.OTHER_CLUSTER);
     assertThat(gate.admits(3, foreign, HEARTBEAT)).isFalse();
     assertThat(gate.warnings()).singleElement().asString().contains("node 3", "another cluster");
   }
@@ -125,11 +125,11 @@ final class PeerGateTest implements PeerGate.Host {
 
   @Test
   void anEarlierReleaseIsAdmittedOnlyUntilTheClusterHasAnIdentity() {
-    assertThat(gate.check(3, Credentials.ABSENT)).isEqualTo(Rejection.OLD_RELEASE);
+    assertThat(gate.check(3, Credentials.ABSENT, "10.0.0.3")).isEqualTo(Rejection.OLD_RELEASE);
 
     gate = gate(0, "one:1");
 
-    assertThat(gate.check(3, Credentials.ABSENT)).isNull();
+    assertThat(gate.check(3, Credentials.ABSENT, "10.0.0.3")).isNull();
     assertThat(gate.admits(3, Credentials.ABSENT, HEARTBEAT)).isTrue();
   }
 
@@ -137,8 +137,8 @@ final class PeerGateTest implements PeerGate.Host {
   void aReplacedDiskAndARemovedNodeAreToldWhy() {
     Credentials outdated = new Credentials(IDENTITY, true, 32, 4, 9, "three:1");
 
-    assertThat(gate.check(3, outdated)).isEqualTo(Rejection.REPLACED_DISK);
-    assertThat(gate.check(4, outdated)).isEqualTo(Rejection.REMOVED);
+    assertThat(gate.check(3, outdated, "10.0.0.3")).isEqualTo(Rejection.REPLACED_DISK);
+    assertThat(gate.check(4, outdated, "10.0.0.3")).isEqualTo(Rejection.REMOVED);
   }
 
   @Test
@@ -146,7 +146,7 @@ final class PeerGateTest implements PeerGate.Host {
     Credentials newer = new Credentials(IDENTITY, true, 34, 4, 12, "three:1");
     now += TIMEOUT.multipliedBy(5).toNanos();
 
-    assertThat(gate.check(3, newer)).isNull();
+    assertThat(gate.check(3, newer, "10.0.0.3")).isNull();
     assertThat(gate.admits(3, newer, HEARTBEAT)).isTrue();
     assertThat(RESPONSES).noneMatch(response -> gate.admits(3, newer, response));
   }
@@ -154,7 +154,7 @@ final class PeerGateTest implements PeerGate.Host {
   @Test
   void aNewDiskIsAdmittedOnlyOnceItHasRespondedAtTheMembersAddress() {
     var takeOver = new MembershipChange.Add(3, new Membership.Member("three:1", 34, false, 0));
-    assertThat(gate.check(3, NEW_DISK)).isNull();
+    assertThat(gate.check(3, NEW_DISK, "10.0.0.3")).isNull();
     assertThat(gate.admits(3, NEW_DISK, INTRODUCTION)).isFalse();
     assertThat(gate.obstacleTo(takeOver)).contains("has not responded at its address three:1");
 
@@ -166,19 +166,19 @@ final class PeerGateTest implements PeerGate.Host {
 
   @Test
   void aNewDiskIsADuplicateWhileTheMemberResponds() {
-    var unused = gate.check(3, NEW_DISK);
+    var unused = gate.check(3, NEW_DISK, "10.0.0.3");
 
     echo(MEMBER);
 
-    assertThat(gate.check(3, NEW_DISK)).isEqualTo(Rejection.DUPLICATE_ID);
+    assertThat(gate.check(3, NEW_DISK, "10.0.0.3")).isEqualTo(Rejection.DUPLICATE_ID);
     now += Duration.ofSeconds(4).toNanos();
-    assertThat(gate.check(3, NEW_DISK)).isNull();
+    assertThat(gate.check(3, NEW_DISK, "10.0.0.3")).isNull();
     assertThat(gate.admits(3, NEW_DISK, INTRODUCTION)).isFalse();
   }
 
   @Test
   void theLateEchoOfADiskDoesNotDisplaceItsSuccessor() {
-    var unused = gate.check(3, NEW_DISK);
+    var unused = gate.check(3, NEW_DISK, "10.0.0.3");
     Message late = echoOf(sent.getLast());
     gate.configured(11, 12, members(35), 12, members(35));
 
@@ -199,24 +199,24 @@ final class PeerGateTest implements PeerGate.Host {
 
   @Test
   void aMemberAtAnotherAddressIsACopyIfTheOriginalRespondsAfterIt() {
-    var unused = gate.check(3, MOVED);
+    var unused = gate.check(3, MOVED, "10.0.0.3");
 
     echo(MEMBER);
 
-    assertThat(gate.check(3, MOVED)).isEqualTo(Rejection.COPY);
+    assertThat(gate.check(3, MOVED, "10.0.0.3")).isEqualTo(Rejection.COPY);
     now += TIMEOUT.multipliedBy(60).toNanos();
     assertThat(gate.admits(3, MOVED, HEARTBEAT)).as("once the original is down").isFalse();
   }
 
   @Test
   void theEchoOfAPredecessorDoesNotMakeAMovedMemberACopy() {
-    var unused = gate.check(3, NEW_DISK);
+    var unused = gate.check(3, NEW_DISK, "10.0.0.3");
     Message late = echoOf(sent.getLast());
-    unused = gate.check(3, MOVED);
+    unused = gate.check(3, MOVED, "10.0.0.3");
 
     assertThat(gate.admits(3, MEMBER, late)).isFalse();
 
-    assertThat(gate.check(3, MOVED)).isNull();
+    assertThat(gate.check(3, MOVED, "10.0.0.3")).isNull();
   }
 
   @Test
@@ -291,7 +291,7 @@ final class PeerGateTest implements PeerGate.Host {
   }
 
   private void confirm(Credentials occupant) {
-    assertThat(gate.check(3, occupant)).isNull();
+    assertThat(gate.check(3, occupant, "10.0.0.3")).isNull();
     echo(occupant);
   }
 

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import dengine.engine.identity.Rejection;
 import org.jspecify.annotations.Nullable;
 
 /// The status of a cluster, combined from the reports of its nodes: which one is the leader, and
@@ -305,7 +306,24 @@ record ClusterStatus(
 
   private Optional<NodeReport.Peer> peer(int id) {
     return leader.flatMap(
-        node -> node.peers().stream().filter(peer -> peer.id() == id).findFirst());
+        node ->
+            node.peers().stream()
+                .filter(peer -> peer.id() == id)
+                .findFirst()
+                .map(peer -> isRejectedBy(node, id) ? withoutLog(peer, node) : peer));
+  }
+
+  private boolean isRejectedBy(NodeReport.Reachable rejecting, int id) {
+    return reachable()
+        .filter(node -> node.id() == id)
+        .flatMap(node -> node.details().stream())
+        .flatMap(known -> known.warnings().stream())
+        .anyMatch(warning -> warning.startsWith(Rejection.byPeer(rejecting.id())));
+  }
+
+  /// The leader's figure is that of the member's disk. No entry of a rejected process counts.
+  private static NodeReport.Peer withoutLog(NodeReport.Peer peer, NodeReport.Reachable leading) {
+    return new NodeReport.Peer(peer.id(), leading.lastIndex(), peer.lastContactMillis());
   }
 
   /// The JSON form of one node.

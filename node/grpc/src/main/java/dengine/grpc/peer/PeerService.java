@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /// The incoming side of the peer protocol: checks handshakes and delivers messages. The sender of a
@@ -166,6 +167,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
   final class Incoming extends ServerCall.Listener<byte[]> {
     private final ServerCall<byte[], byte[]> call;
     private final int from;
+    private final String host;
     private final Receiver messages;
     private volatile @Nullable String address;
     private volatile boolean hasLed;
@@ -175,6 +177,10 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
     Incoming(ServerCall<byte[], byte[]> call, int from, Receiver messages) {
       this.call = call;
       this.from = from;
+      this.host =
+          call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress at
+              ? at.getHostString()
+              : "an unknown host";
       this.messages = messages;
     }
 
@@ -214,7 +220,7 @@ final class PeerService implements ServerCallHandler<byte[], byte[]> {
         end(Status.DATA_LOSS.withDescription("malformed packet: " + e.getMessage()));
         return;
       }
-      Rejection rejection = checks == null ? null : checks.check(from, sender);
+      Rejection rejection = checks == null ? null : checks.check(from, sender, host);
       if (rejection == null) {
         next(PeerCodec.asksForEcho(packet));
       } else {

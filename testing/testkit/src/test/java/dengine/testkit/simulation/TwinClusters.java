@@ -146,8 +146,8 @@ final class TwinClusters {
     }
 
     @Override
-    public Rejection check(int from, Credentials sender) {
-      return trustsBlindly(sender) ? null : gate.check(from, seen(from, sender));
+    public Rejection check(int from, Credentials sender, String origin) {
+      return trustsBlindly(sender) ? null : gate.check(from, seen(from, sender), origin);
     }
 
     @Override

@@ -234,7 +234,7 @@ public final class NodeProcess implements Clock, Execution {
     if (gate == null || origin == null) {
       return true;
     }
-    Rejection rejection = gate.check(from, origin.credentials());
+    Rejection rejection = gate.check(from, origin.credentials(), "the simulated network");
     if (rejection != null) {
       machine.cluster().coverage().hit("connection rejected: " + rejection.code());
       origin.reject().accept(rejection);
