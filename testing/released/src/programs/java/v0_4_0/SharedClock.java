@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 import support.Expect;
 import support.Servers;
 
-/// A test that gives one clock to three nodes, and moves its time of day forward.
+/// A test that gives one clock to three nodes, and moves its time of day forward, also while its
+/// monotonic time stands still.
 public final class SharedClock implements Clock {
 
   public record Hold(long untilMillis) implements Command<Void> {}
@@ -44,10 +45,11 @@ public final class SharedClock implements Clock {
           .timer(Expiry.class, (seat, expiry, context) -> seat.isHeld = false);
 
   private volatile long aheadMillis;
+  private volatile long stoppedAt;
 
   @Override
   public long nanoTime() {
-    return System.nanoTime();
+    return stoppedAt == 0 ? System.nanoTime() : stoppedAt;
   }
 
   @Override
@@ -67,20 +69,27 @@ public final class SharedClock implements Clock {
                 .withDeadline(Expect.TIMEOUT);
         nodes.add(ServiceReplica.builder(config, SERVICE).clock(clock).start());
       }
-      for (long step : new long[] {500, 5000, 3_600_000}) {
-        for (ServiceReplica<Seat, Void> node : nodes) {
-          long due = clock.wallMillis() + step;
-          node.submit(new Hold(due));
-
-          clock.aheadMillis += step;
-
-          Seen seen = node.submit(new Look());
-          Expect.that(seen.millis() >= due, "the command missed a step of " + step + " ms");
-          Expect.that(!seen.isHeld(), "the timer missed a step of " + step + " ms");
-        }
-      }
+      clock.takeSteps(nodes);
+      clock.stoppedAt = System.nanoTime();
+      clock.takeSteps(nodes);
     } finally {
+      clock.stoppedAt = 0;
       nodes.forEach(ServiceReplica::close);
+    }
+  }
+
+  private void takeSteps(List<ServiceReplica<Seat, Void>> nodes) {
+    for (long step : new long[] {500, 5000, 3_600_000}) {
+      for (ServiceReplica<Seat, Void> node : nodes) {
+        long due = wallMillis() + step;
+        node.submit(new Hold(due));
+
+        aheadMillis += step;
+
+        Seen seen = node.submit(new Look());
+        Expect.that(seen.millis() >= due, "the command missed a step of " + step + " ms");
+        Expect.that(!seen.isHeld(), "the timer missed a step of " + step + " ms");
+      }
     }
   }
 }

@@ -116,6 +116,7 @@ public final class TableServices {
     var unusedConditions = node.watchCondition(unused -> wake());
     var unusedVersions = node.watchMembership(unused -> wake());
     var unusedRepairs = node.watchReplicas(unused -> wake());
+    node.services().onTimeOfDay(this::wake);
     worker.start();
   }
 

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The timers of a transactional service, and the time of day of both kinds.
@@ -162,6 +163,40 @@ final class TimersTest {
 
         assertThat(bank.submit(new Remind("other", YEAR))).isAfterOrEqualTo(stepped);
         assertThat(bank.read(Bank::fired)).isEqualTo(++fired);
+      }
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  @Timeout(60)
+  void aStepIsSeenWhileTheMonotonicClockStandsStill() {
+    var ahead = new AtomicLong();
+    var stoppedAt = new AtomicLong();
+    Clock shared =
+        new Clock() {
+          @Override
+          public long nanoTime() {
+            return stoppedAt.get() == 0 ? System.nanoTime() : stoppedAt.get();
+          }
+
+          @Override
+          public long wallMillis() {
+            return ahead.get() + 1_700_000_000_000L;
+          }
+        };
+    try (var cluster = new TablesCluster(directory, 3)) {
+      cluster.customize((id, builder) -> builder.clock(shared)).startAll(Bank.SERVICE);
+      var bank = cluster.leader().service(Bank.SERVICE);
+      bank.submit(new Remind("first", YEAR));
+      stoppedAt.set(System.nanoTime());
+      try {
+        ahead.set(5000);
+
+        assertThat(bank.submit(new Remind("second", YEAR)))
+            .isEqualTo(Instant.ofEpochMilli(shared.wallMillis()));
+      } finally {
+        stoppedAt.set(0);
       }
     }
   }

@@ -30,6 +30,10 @@ public interface ServiceSupport {
   /// made a step.
   OptionalLong timeOfDay();
 
+  /// Adds a listener that runs when the [#timeOfDay] may be known again after a step. Polling is
+  /// not enough, because the monotonic clock of a test may stand still. It must not block.
+  void onTimeOfDay(Runnable listener);
+
   /// The wall clock of the leader; empty unless that is another node, which this one hears.
   OptionalLong leadersTimeOfDay();
 

@@ -4,8 +4,8 @@ import java.lang.System.Logger;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /// The connections that a node has rejected lately, and its own that were rejected, for the log and
 /// the status. Synchronized, because every connection may have its own thread.

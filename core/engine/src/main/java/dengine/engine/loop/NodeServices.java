@@ -51,6 +51,11 @@ public final class NodeServices implements ServiceSupport {
   }
 
   @Override
+  public void onTimeOfDay(Runnable listener) {
+    loop.replicas().clocks().onAnswer(listener);
+  }
+
+  @Override
   public OptionalLong leadersTimeOfDay() {
     return loop.replicas().clocks().ofPeer(loop.leadership().role().leader());
   }

@@ -1,5 +1,6 @@
 package dengine.engine.replica;
 
+import dengine.engine.replica.PeerReport.ClockCheck;
 import dengine.engine.spi.Clock;
 import dengine.raft.Membership;
 import java.util.Arrays;
@@ -7,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
-import dengine.engine.replica.PeerReport.ClockCheck;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// The time of day that the wall clocks of a majority of the voters have reached. With three or
 /// more voters, one wrong clock can neither move it ahead nor hold it back, unless a voter is also
@@ -31,10 +33,7 @@ public final class MajorityClock {
   /// Release 0.5.0 answers no check, but by this time it has sent its regular report.
   private static final long CONFIRMATION_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
-  /// A report that is up to this much behind may only have been delayed. It is ignored while an
-  /// equal reading is younger than [#EQUAL_NANOS].
-  private static final long MAX_DELAY_MILLIS = 1000;
-
+  /// For how long an equal reading outweighs later reports that may only have been delayed.
   private static final long EQUAL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /// A clock that runs at the wrong rate makes another step before each answer is used. Callers
@@ -69,6 +68,14 @@ public final class MajorityClock {
       return !isEqualSince(latest) && (step != latest.number || answered != latest.number);
     }
 
+    /// Whether to ignore the next report, which is behind. It may have been delayed, or have been
+    /// in flight while a test advanced the monotonic clock too. An expired reading does this once.
+    boolean outweighs(long nextMillis, Step latest, long now) {
+      return isEqualSince(latest)
+          && nextMillis >= wallMillis
+          && (now - receivedAt < EQUAL_NANOS || !isCurrent(now));
+    }
+
     long millis(Step latest, long own, long now) {
       return isEqualSince(latest) ? own : wallMillis + (now - receivedAt) / NANOS_PER_MILLI;
     }
@@ -78,6 +85,7 @@ public final class MajorityClock {
   private final Clock clock;
   private final Runnable sendReports;
   private final Map<Integer, Reading> peers = new ConcurrentHashMap<>();
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   // Changed under the lock of `this`, which is only taken after a step.
   private volatile Step step;
@@ -101,22 +109,31 @@ public final class MajorityClock {
     return asked;
   }
 
+  /// Adds a listener for the reports that a caller waits for. It must not block.
+  public void onAnswer(Runnable listener) {
+    listeners.add(listener);
+  }
+
   /// Records the clock in a peer's report.
   public void reported(int peer, long wallMillis, ClockCheck check, long now) {
+    boolean isAwaited = repeats != 0;
     long own = clock.wallMillis();
     Step latest = latestStep(own, clock.nanoTime());
-    peers.values().removeIf(reading -> !reading.isCurrent(now));
-    long behind = wallMillis == PeerReport.NO_CLOCK ? 0 : own - wallMillis;
     Reading before = peers.get(peer);
-    boolean seemsDelayed =
-        behind > TOLERANCE_MILLIS
-            && behind <= MAX_DELAY_MILLIS
-            && before != null
-            && before.isEqualSince(latest)
-            && now - before.receivedAt < EQUAL_NANOS;
-    if (!seemsDelayed) {
+    if (before == null) {
+      peers.values().removeIf(reading -> !reading.isCurrent(now));
+    } else if (!before.isCurrent(now)) {
+      peers.remove(peer);
+    }
+    long behind = wallMillis == PeerReport.NO_CLOCK ? 0 : own - wallMillis;
+    if (behind <= TOLERANCE_MILLIS
+        || before == null
+        || !before.outweighs(wallMillis, latest, now)) {
       boolean isEqual = Math.abs(behind) <= TOLERANCE_MILLIS;
       peers.put(peer, new Reading(wallMillis, now, latest.number, check.answered(), isEqual));
+    }
+    if (isAwaited) {
+      listeners.forEach(Runnable::run);
     }
   }
 
@@ -130,27 +147,35 @@ public final class MajorityClock {
         members.outgoing().isEmpty()
             ? members.voters()
             : members.members().stream().filter(members::isVoter).toList();
-    long[] known = new long[voters.size()];
-    int count = 0;
+    int majority = voters.size() / 2 + 1;
     int equal = 0;
+    for (int voter : voters) {
+      Reading reading = current(voter, now);
+      equal += voter == self || (reading != null && reading.isEqualSince(latest)) ? 1 : 0;
+    }
+    return equal >= majority ? known(own) : outvoted(voters, latest, own, now);
+  }
+
+  /// The time if no majority is known to agree with this node.
+  private OptionalLong outvoted(List<Integer> voters, Step latest, long own, long now) {
+    long[] times = new long[voters.size()];
+    int count = 0;
     boolean isInDoubt = false;
     for (int voter : voters) {
-      Reading reading = voter == self ? null : peers.get(voter);
+      Reading reading = current(voter, now);
       if (voter == self) {
-        known[count++] = own;
-        equal++;
-      } else if (reading != null && reading.isCurrent(now)) {
-        known[count++] = reading.millis(latest, own, now);
-        equal += reading.isEqualSince(latest) ? 1 : 0;
+        times[count++] = own;
+      } else if (reading != null) {
+        times[count++] = reading.millis(latest, own, now);
         isInDoubt |= reading.mayPrecede(latest);
       }
     }
     int majority = voters.size() / 2 + 1;
-    if (count < majority || awaitsAnswers(isInDoubt && equal < majority, latest, now)) {
+    if (count < majority || (isInDoubt && awaitsAnswers(latest, now))) {
       return OptionalLong.empty();
     }
-    Arrays.sort(known, 0, count);
-    return OptionalLong.of(known[count - majority]);
+    Arrays.sort(times, 0, count);
+    return known(times[count - majority]);
   }
 
   /// The wall clock of another member; empty if it is not heard, and after a step until all peers
@@ -160,15 +185,27 @@ public final class MajorityClock {
     long own = clock.wallMillis();
     long now = clock.nanoTime();
     Step latest = latestStep(own, now);
-    Reading reading = peers.get(peer);
-    if (reading == null || !reading.isCurrent(now)) {
+    Reading reading = current(peer, now);
+    if (reading == null) {
       return OptionalLong.empty();
     }
     boolean isInDoubt =
         peers.values().stream().anyMatch(it -> it.isCurrent(now) && it.mayPrecede(latest));
-    return awaitsAnswers(isInDoubt, latest, now)
+    return isInDoubt && awaitsAnswers(latest, now)
         ? OptionalLong.empty()
-        : OptionalLong.of(reading.millis(latest, own, now));
+        : known(reading.millis(latest, own, now));
+  }
+
+  private @Nullable Reading current(int peer, long now) {
+    Reading reading = peers.get(peer);
+    return reading != null && reading.isCurrent(now) ? reading : null;
+  }
+
+  private OptionalLong known(long millis) {
+    if (repeats != 0) {
+      repeats = 0;
+    }
+    return OptionalLong.of(millis);
   }
 
   private Step latestStep(long own, long now) {
@@ -191,16 +228,11 @@ public final class MajorityClock {
     return wallMillis - nanoTime / NANOS_PER_MILLI;
   }
 
-  private boolean awaitsAnswers(boolean isInDoubt, Step latest, long now) {
-    boolean waits = isInDoubt && now - latest.deadline < 0 && ask(latest, now);
-    if (!waits && repeats != 0) {
-      repeats = 0;
+  /// Asks the peers about a step, once. Returns whether the answers are worth waiting for.
+  private synchronized boolean awaitsAnswers(Step latest, long now) {
+    if (now - latest.deadline >= 0) {
+      return false;
     }
-    return waits;
-  }
-
-  /// Returns whether the answers are worth waiting for.
-  private synchronized boolean ask(Step latest, long now) {
     int inARow = repeats;
     if (latest.number - asked > 0) {
       inARow = now - askedAt < REPEAT_NANOS ? inARow + 1 : 1;

@@ -186,32 +186,32 @@ public record PeerReport(
     List<Checkpoint> latest = new ArrayList<>();
     List<Checkpoint> replies = new ArrayList<>();
     return new PeerReport(
-            RELEASE.matcher(release).matches() ? release : "unknown",
-            newest,
-            (flags & 1) != 0,
-            // A state that a later release has added must not count as sound.
-            health < HEALTH_CODES.size() ? HEALTH_CODES.get(health) : Health.SUSPECT,
-            (flags & 4) != 0,
-            (flags & 8) != 0,
-            in.getLong(),
-            in.getInt(),
-            in.getLong(),
-            in.getLong(),
-            in.getLong(),
-            new Acknowledged(in.getLong(), in.getLong(), in.getLong()),
-            (flags & 2) != 0,
-            checkpoints(in, latest),
-            checkpoints(in, replies),
-            in.getLong(),
-            new Candidacy(
-                Placement.received(Byte.toUnsignedInt(in.get()), text(in)),
-                (flags & 16) != 0,
-                (flags & 32) != 0),
-            in.hasRemaining() ? LogTerms.read(in) : LogTerms.NONE,
-            snapshotTurn(flags),
-            in.remaining() >= Long.BYTES ? in.getLong() : NO_CLOCK,
-            in.hasRemaining() ? application(in) : Application.UNKNOWN,
-            rest(in, latest, replies));
+        RELEASE.matcher(release).matches() ? release : "unknown",
+        newest,
+        (flags & 1) != 0,
+        // A state that a later release has added must not count as sound.
+        health < HEALTH_CODES.size() ? HEALTH_CODES.get(health) : Health.SUSPECT,
+        (flags & 4) != 0,
+        (flags & 8) != 0,
+        in.getLong(),
+        in.getInt(),
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        new Acknowledged(in.getLong(), in.getLong(), in.getLong()),
+        (flags & 2) != 0,
+        checkpoints(in, latest),
+        checkpoints(in, replies),
+        in.getLong(),
+        new Candidacy(
+            Placement.received(Byte.toUnsignedInt(in.get()), text(in)),
+            (flags & 16) != 0,
+            (flags & 32) != 0),
+        in.hasRemaining() ? LogTerms.read(in) : LogTerms.NONE,
+        snapshotTurn(flags),
+        in.remaining() >= Long.BYTES ? in.getLong() : NO_CLOCK,
+        in.hasRemaining() ? application(in) : Application.UNKNOWN,
+        rest(in, latest, replies));
   }
 
   /// Adds the outcomes to the checkpoints, and returns what follows them.

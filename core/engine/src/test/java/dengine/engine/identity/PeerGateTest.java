@@ -68,7 +68,7 @@ final class PeerGateTest implements PeerGate.Host {
 
   @Test
   void aCloneThatGotAnIdentityOfItsOwnIsAnotherCluster() {
-    assertThat(gate.check(3, new Credentials(8, true, 33, 2, 10, "three:1")))
+    assertThat(gate.check(3, new Credentials(8, true, 33, 2, 10, "three:1"), "10.0.0.3"))
         .isEqualTo(Rejection.OTHER_CLUSTER);
   }
 

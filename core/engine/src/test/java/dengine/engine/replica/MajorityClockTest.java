@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.engine.replica.PeerReport.ClockCheck;
 import dengine.engine.spi.Clock;
 import dengine.raft.Membership;
-import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,6 +85,39 @@ final class MajorityClockTest implements Clock {
       assertThat(clocks.millis(THREE)).hasValue(second < 3 ? right() : right() - 300);
     }
     assertThat(requests).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {500, 2000, 60_000})
+  void aReportInFlightDoesNotHideAnAdvanceOfBothClocks(long step) {
+    long sent = right();
+    elapsed += step;
+
+    report(2, sent, 0);
+    report(3, sent, 0);
+
+    assertThat(clocks.millis(THREE).orElse(right())).isEqualTo(right());
+  }
+
+  @Test
+  void peersThatAreSetBackCountAtOnce() {
+    report(2, right() - 500, 0);
+    report(3, right() - 500, 0);
+
+    assertThat(clocks.millis(THREE)).hasValue(right() - 500);
+  }
+
+  @Test
+  void onlyAnAwaitedReportWakesTheCallers() {
+    AtomicInteger wakeUps = new AtomicInteger();
+    clocks.onAnswer(wakeUps::incrementAndGet);
+    report(2, right(), 0);
+    ownError = 5000;
+    assertThat(clocks.millis(THREE)).isEmpty();
+
+    report(2, wallMillis(), clocks.asked());
+
+    assertThat(wakeUps).hasValue(1);
   }
 
   @Test

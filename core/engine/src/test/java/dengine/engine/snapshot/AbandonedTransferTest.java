@@ -2,10 +2,10 @@ package dengine.engine.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.raft.Effect;
 import dengine.raft.Event;
 import dengine.raft.Message;
 import java.time.Duration;
-import dengine.raft.Effect;
 import org.junit.jupiter.api.Test;
 
 /// Transfers that were offered or started and cannot complete any more.

@@ -8,6 +8,7 @@ import dengine.cli.output.Json;
 import dengine.cli.output.Table;
 import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
+import dengine.engine.identity.Rejection;
 import dengine.engine.spi.Placement;
 import dengine.grpc.admin.BackupSummary;
 import dengine.grpc.admin.ReplicaSummary;
@@ -21,7 +22,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import dengine.engine.identity.Rejection;
 import org.jspecify.annotations.Nullable;
 
 /// The status of a cluster, combined from the reports of its nodes: which one is the leader, and

@@ -182,8 +182,20 @@ final class StatusCommandTest {
   private static NodeReport rejected(String warning) {
     var details =
         new NodeReport.Details(
-            1, Optional.empty(), 0, 0, 0, 0, 0, false, List.of(warning), Optional.empty(), "",
-            List.of(), Optional.empty(), List.of());
+            1,
+            Optional.empty(),
+            0,
+            0,
+            0,
+            0,
+            0,
+            false,
+            List.of(warning),
+            Optional.empty(),
+            "",
+            List.of(),
+            Optional.empty(),
+            List.of());
     return new NodeReport.Reachable(
         "h:1", 1, 0xbeef, "follower", 1, 0, 9, 9, 9, MEMBER, List.of(), Optional.of(details));
   }

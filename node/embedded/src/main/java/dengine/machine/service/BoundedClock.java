@@ -25,14 +25,17 @@ final class BoundedClock {
   private record Waiting(long deadline, CompletableFuture<Long> time) {}
 
   private final Node node;
+  private final Runnable wake;
 
   private final Queue<Waiting> waiting = new LinkedBlockingQueue<>(Submitter.MAX_PENDING);
 
   /// Whether a callback thread is submitting the commands that have waited.
   private volatile boolean isReleasing;
 
-  BoundedClock(Node node) {
+  /// @param wake causes a call of [#round]
+  BoundedClock(Node node, Runnable wake) {
     this.node = node;
+    this.wake = wake;
   }
 
   /// Empty while this node hears neither a majority nor another node that leads. The leader's clock
@@ -103,6 +106,7 @@ final class BoundedClock {
       }
     } finally {
       isReleasing = false;
+      wake.run();
     }
   }
 

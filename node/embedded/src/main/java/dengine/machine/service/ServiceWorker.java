@@ -69,7 +69,7 @@ public final class ServiceWorker {
     this.feed = feed;
     this.activity = activity;
     this.submit = submit;
-    this.clock = new BoundedClock(node);
+    this.clock = new BoundedClock(node, this::wake);
     this.health = new ServiceHealth(node, activity, this::consumerNamed);
     this.worker = execution.worker("dengine-" + node.id() + "-service", node.clock(), this::round);
     this.stamps = new BackgroundCommand(submit, STAMP_PAUSE, worker::wake);
@@ -81,6 +81,7 @@ public final class ServiceWorker {
     activity.onChange(worker::wake);
     var unusedConditions = node.watchCondition(unused -> worker.wake());
     var unusedRepairs = node.watchReplicas(unused -> worker.wake());
+    node.services().onTimeOfDay(worker::wake);
     worker.start();
     node.beforeTermination(this::close);
   }

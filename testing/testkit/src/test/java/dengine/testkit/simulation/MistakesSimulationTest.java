@@ -299,7 +299,12 @@ final class MistakesSimulationTest {
     for (int id = 100; id < 140; id++) {
       var order = new ShopCluster.Order(id, 1);
       cluster
-          .call(leader, replica -> CompletableFuture.completedFuture(replica.submitAsync(order)))
+          .call(
+              leader,
+              replica -> {
+                var unused = replica.submitAsync(order);
+                return CompletableFuture.completedFuture(true);
+              })
           .join();
     }
     cluster.run(2000);
