@@ -49,7 +49,7 @@ public final class ClusterSearch {
   /// Shorter than a probe, so that a silent machine can be told from a silent process.
   private static final int CONNECT_MILLIS = 5000;
 
-  /// A node may drop a connection too, so an address must do so this often to count as empty.
+  /// A node may drop a connection too, so drops count as empty only after this many in a row.
   private static final int ATTEMPTS_IF_DROPPED = 4;
 
   /// Every release says this until its services are registered. A proxy uses the same status code.
@@ -146,16 +146,19 @@ public final class ClusterSearch {
       Duration timeout) {
     long start = System.nanoTime();
     long logDue = start + LOG_NANOS / 5;
+    int dropsInARow = 0;
     for (int attempt = 0; ; attempt++) {
       SequencedMap<String, Response> responses = askAll(addresses, security, machine, attempt);
       long now = System.nanoTime();
       boolean isOverdue = now - start >= timeout.toNanos();
       Result result = Result.of(responses, initial, isOverdue);
-      boolean asksAgain =
-          attempt + 1 < ATTEMPTS_IF_DROPPED
+      dropsInARow = result.isDecided() ? dropsInARow + 1 : 0;
+      // With a silent address, each further attempt would take as long as the longest probe.
+      boolean confirmsDrops =
+          dropsInARow < ATTEMPTS_IF_DROPPED
               && !result.unanswered().isEmpty()
               && !responses.containsValue(NothingFound.SILENT);
-      if (isOverdue || (result.isDecided() && !asksAgain)) {
+      if (result.isDecided() ? !confirmsDrops : isOverdue) {
         return result;
       }
       if (!result.isDecided() && now - logDue >= 0) {

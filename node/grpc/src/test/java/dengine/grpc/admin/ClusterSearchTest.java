@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,6 +48,9 @@ final class ClusterSearchTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final Duration DAY = Duration.ofDays(1);
+  private static final Status STARTING = Status.UNAVAILABLE.withDescription("the node is starting");
+  private static final Status NO_UPSTREAM =
+      Status.UNAVAILABLE.withDescription("no healthy upstream");
 
   @TempDir Path directory;
   private final List<AutoCloseable> opened = new ArrayList<>();
@@ -73,20 +77,30 @@ final class ClusterSearchTest {
 
   @Test
   void aGrpcProxyWithoutANodeIsNoMember() throws IOException {
-    GrpcTransport proxy = open(GrpcTransport.listen(TransportOptions.of("127.0.0.1:0", 7, 1)));
-    var service =
-        new AdminGrpc.AdminImplBase() {
-          @Override
-          public void status(StatusRequest request, StreamObserver<StatusResponse> caller) {
-            caller.onError(Status.UNAVAILABLE.withDescription("no healthy upstream").asException());
-          }
-        };
-    proxy.server().register(service.bindService(), false);
+    String proxy = respondingWith(NO_UPSTREAM);
 
-    Result result = ClusterSearch.run(List.of(proxy.address()), 0, PeerSecurity.OFF, "", PATIENCE);
+    Result result = ClusterSearch.run(List.of(proxy), 0, PeerSecurity.OFF, "", PATIENCE);
 
     assertThat(result.isDecided()).isTrue();
-    assertThat(result.unanswered()).containsExactly(proxy.address());
+    assertThat(result.unanswered()).containsExactly(proxy);
+  }
+
+  @Test
+  void oneDroppedConnectionDoesNotEndTheWaitForAStartingNode() throws IOException {
+    String node = respondingWith(STARTING, STARTING, STARTING, NO_UPSTREAM, Status.UNIMPLEMENTED);
+
+    Result result = ClusterSearch.run(List.of(node), 0, PeerSecurity.OFF, "", PATIENCE);
+
+    assertThat(result.unanswered()).isEmpty();
+  }
+
+  @Test
+  void oneDroppedConnectionDoesNotDecideASearchWhoseTimeIsOver() throws IOException {
+    String node = respondingWith(NO_UPSTREAM, STARTING);
+
+    Result result = ClusterSearch.run(List.of(node), 0, PeerSecurity.OFF, "", Duration.ZERO);
+
+    assertThat(result.isDecided()).isFalse();
   }
 
   @ParameterizedTest
@@ -121,6 +135,22 @@ final class ClusterSearchTest {
       byAddress.put(String.valueOf(byAddress.size() + 2), response);
     }
     return Result.of(byAddress, 2, isOverdue);
+  }
+
+  /// The address of a server that fails each call with the next status, and repeats the last one.
+  private String respondingWith(Status... script) throws IOException {
+    GrpcTransport server = open(GrpcTransport.listen(TransportOptions.of("127.0.0.1:0", 7, 1)));
+    AtomicInteger calls = new AtomicInteger();
+    var service =
+        new AdminGrpc.AdminImplBase() {
+          @Override
+          public void status(StatusRequest request, StreamObserver<StatusResponse> caller) {
+            int next = Math.min(calls.getAndIncrement(), script.length - 1);
+            caller.onError(script[next].asException());
+          }
+        };
+    server.server().register(service.bindService(), false);
+    return server.address();
   }
 
   private static Response probe(String address, PeerSecurity security, Duration timeout) {
