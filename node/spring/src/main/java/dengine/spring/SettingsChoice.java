@@ -3,7 +3,7 @@ package dengine.spring;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.engine.spi.StorageException;
-import dengine.kv.VersionHistory;
+import dengine.kv.VersionHistory.Bounds;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.StateMachineKind;
 import java.io.IOException;
@@ -160,10 +160,16 @@ final class SettingsChoice {
         .map(Candidate::config)
         .filter(EngineConfig::keepsHistory)
         .map(EngineConfig::history)
-        .filter(
-            bounds -> !own.config().keepsHistory() || bounds.equals(VersionHistory.Bounds.MANUAL))
+        .map(bounds -> own.config().keepsHistory() ? wider(bounds, own.config().history()) : bounds)
         .ifPresent(settings::keepHistory);
     return settings;
+  }
+
+  private static Bounds wider(Bounds one, Bounds other) {
+    return new Bounds(
+        Math.max(one.versions(), other.versions()),
+        Math.max(one.bytes(), other.bytes()),
+        Math.max(one.millis(), other.millis()));
   }
 
   /// Empty if the settings are invalid. If they are chosen, reading them again reports why.

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -199,6 +200,17 @@ class PrivateNodeTest {
           assertThat(config.keepsHistory()).isTrue();
           assertThat(config.history()).isEqualTo(VersionHistory.Bounds.MANUAL);
         });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"24h, 24", "1m, 1"})
+  void aHistoryKeepsTheLongerOfTwoRetentions(String variable, long hours) {
+    store(data(), 1);
+
+    opens(
+        with("DENGINE__STORAGE__HISTORY__MAX_AGE=" + variable)
+            .withPropertyValues("dengine.embedded.storage.history.enable=true"),
+        config -> assertThat(Duration.ofMillis(config.history().millis())).hasHours(hours));
   }
 
   private void write(ApplicationContext context) {
