@@ -133,6 +133,8 @@ final class NodeSupervisor implements DestructionAwareBeanPostProcessor, Priorit
     // The node has already logged its failure.
     CompletableFuture.anyOf(released, node.terminated()).exceptionally(failure -> null).join();
     if (!released.isDone()) {
+      // The first guard has ended with `main` if the node was private and running then.
+      guardExit(node, Thread.currentThread(), released);
       AvailabilityChangeEvent.publish(context, node, LivenessState.BROKEN);
     }
   }

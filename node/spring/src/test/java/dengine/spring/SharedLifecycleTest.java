@@ -88,7 +88,7 @@ class SharedLifecycleTest {
     }
   }
 
-  /// Its node fails, but neither `main` nor its worker throws.
+  /// Its node fails in the thread that the first argument names, but no thread throws.
   static class FailingJob {
     public static void main(String[] arguments) {
       ApplicationContextInitializer<GenericApplicationContext> machine =
@@ -97,12 +97,22 @@ class SharedLifecycleTest {
           new SpringApplicationBuilder(Application.class).initializers(machine).run(arguments);
       @SuppressWarnings("unchecked")
       Replica<?, ReplicaTest.Add, Long> replica = context.getBean(Replica.class);
-      var unused = replica.submitAsync(new ReplicaTest.Add(1));
-      replica.terminated().exceptionally(failure -> null).join();
+      ApplicationAvailability availability = context.getBean(ApplicationAvailability.class);
+      Runnable fail =
+          () -> {
+            var unused = replica.submitAsync(new ReplicaTest.Add(1));
+            await().until(() -> availability.getLivenessState() == LivenessState.BROKEN);
+          };
+      if (arguments[0].equals("main")) {
+        fail.run();
+      }
       Thread main = Thread.currentThread();
       Runnable work =
           () -> {
             await().during(Duration.ofMillis(300)).until(() -> !main.isAlive());
+            if (arguments[0].equals("worker")) {
+              fail.run();
+            }
             System.out.println("the worker has finished");
           };
       new Thread(work).start();
@@ -385,11 +395,12 @@ class SharedLifecycleTest {
     }
   }
 
-  @Test
+  @ParameterizedTest
+  @CsvSource({"main", "worker"})
   @Tag("slow")
-  void theProcessOfAFailedNodeExitsWithAnErrorOnceItsOtherThreadsHaveEnded() {
+  void theProcessOfAFailedNodeExitsWithAnErrorOnceItsOtherThreadsHaveEnded(String failsIn) {
     try (ChildProcess process =
-        Launcher.java(FailingJob.class, "--" + NODE + "directory=" + data).start()) {
+        Launcher.java(FailingJob.class, failsIn, "--" + NODE + "directory=" + data).start()) {
       process.awaitLine("the worker has finished");
 
       assertThat(process.awaitExit()).isEqualTo(1);
