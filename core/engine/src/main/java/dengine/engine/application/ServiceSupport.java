@@ -30,7 +30,7 @@ public interface ServiceSupport {
   /// made a step.
   OptionalLong timeOfDay();
 
-  /// Adds a listener that runs when the [#timeOfDay] may be known again after a step. Polling is
+  /// Adds a listener that runs when the [#timeOfDay] may be known again. Polling is
   /// not enough, because the monotonic clock of a test may stand still. It must not block.
   void onTimeOfDay(Runnable listener);
 

@@ -109,7 +109,7 @@ public final class MajorityClock {
     return asked;
   }
 
-  /// Adds a listener for the reports that a caller waits for. It must not block.
+  /// Adds a listener for the reports that a caller may wait for. It must not block.
   public void onAnswer(Runnable listener) {
     listeners.add(listener);
   }
@@ -132,7 +132,7 @@ public final class MajorityClock {
       boolean isEqual = Math.abs(behind) <= TOLERANCE_MILLIS;
       peers.put(peer, new Reading(wallMillis, now, latest.number, check.answered(), isEqual));
     }
-    if (isAwaited) {
+    if (isAwaited || before == null || !before.isCurrent(now)) {
       listeners.forEach(Runnable::run);
     }
   }

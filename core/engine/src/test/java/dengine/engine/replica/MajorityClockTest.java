@@ -121,6 +121,18 @@ final class MajorityClockTest implements Clock {
   }
 
   @Test
+  void aReportThatReplacesAnExpiredOneWakesTheCallers() {
+    AtomicInteger wakeUps = new AtomicInteger();
+    clocks.onAnswer(wakeUps::incrementAndGet);
+    elapsed += 60_000;
+    assertThat(clocks.millis(THREE)).isEmpty();
+
+    report(2, right(), 0);
+
+    assertThat(wakeUps).hasValue(1);
+  }
+
+  @Test
   void aClockThatRacesDoesNotStarveItsCallers() {
     OptionalLong time = OptionalLong.empty();
     for (int poll = 0; poll < 10 && time.isEmpty(); poll++) {
