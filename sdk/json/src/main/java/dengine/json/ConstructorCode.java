@@ -4,16 +4,17 @@ import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Reads from a class file which expressions the constructors assign to the fields. Reflection does
-/// not show that. The format is that of chapters 4 and 6 of the JVM specification.
+/// Reads from a class file which expression the constructors assign to a field. Reflection does not
+/// show that. The format is that of chapters 4 and 6 of the JVM specification.
 final class ConstructorCode {
   /// @param operand a number, a string, a [Member] or a [ClassName]; otherwise null
   record Instruction(int opcode, @Nullable Object operand) {}
@@ -26,26 +27,35 @@ final class ConstructorCode {
   /// An entry of the constant pool that refers to one or two others.
   private record Link(int tag, int first, int second) {}
 
-  /// Stands for an assignment that does not always happen, or that differs between constructors.
+  /// Stands for a value that may differ from one object to the next.
   static final List<Instruction> UNKNOWN = List.of(new Instruction(0, null));
+
+  private static final List<Instruction> UNTOUCHED = List.of();
 
   static final int BIPUSH = 0x10;
   static final int SIPUSH = 0x11;
   static final int LDC = 0x12;
   static final int LDC_W = 0x13;
   static final int LDC2_W = 0x14;
+  static final int DUP = 0x59;
   static final int GETSTATIC = 0xb2;
   static final int INVOKESPECIAL = 0xb7;
   static final int INVOKESTATIC = 0xb8;
   private static final int ALOAD_0 = 0x2a;
+  private static final int IINC = 0x84;
   private static final int IFEQ = 0x99;
   private static final int GOTO = 0xa7;
+  private static final int TABLESWITCH = 0xaa;
+  private static final int LOOKUPSWITCH = 0xab;
   private static final int RETURN = 0xb1;
+  private static final int GETFIELD = 0xb4;
   private static final int PUTFIELD = 0xb5;
+  private static final int WIDE = 0xc4;
   private static final int IFNULL = 0xc6;
   private static final int IFNONNULL = 0xc7;
 
-  /// The length of each instruction, by its opcode; 0 for those at which reading stops.
+  /// The length of each instruction, by its opcode; 0 if it varies, or if the instruction is not
+  /// supported.
   private static final String LENGTHS =
       "1111111111111111232332222211111111111111111111111111112222211111"
           + "1111111111111111111111111111111111111111111111111111111111111111"
@@ -54,39 +64,44 @@ final class ConstructorCode {
 
   private final ByteBuffer in;
   private final String owner;
+  private final Field field;
   private final @Nullable Object[] pool;
 
-  private ConstructorCode(byte[] bytes, String owner) {
-    this.in = ByteBuffer.wrap(bytes).position(8);
-    this.owner = owner;
-    this.pool = new Object[in.getChar()];
-  }
+  /// What the constructors leave in the field.
+  private final Set<List<Instruction>> values = new HashSet<>();
 
-  /// The expression that every constructor assigns to a field.
-  ///
-  /// @throws IOException if the class file is not available
-  static List<Instruction> assignedTo(Class<?> type, String field) throws IOException {
-    String owner = type.getName().replace('.', '/');
+  private ConstructorCode(Class<?> type, Field field) throws IOException {
+    this.owner = internalName(type);
+    this.field = field;
     try (InputStream file = type.getResourceAsStream("/" + owner + ".class")) {
       if (file == null) {
         throw new IOException("there is no class file for " + owner);
       }
-      List<List<Instruction>> all =
-          new ConstructorCode(file.readAllBytes(), owner)
-              .constructors().stream()
-                  .map(assigned -> assigned.getOrDefault(field, UNKNOWN))
-                  .distinct()
-                  .toList();
-      return all.size() == 1 ? all.get(0) : UNKNOWN;
+      this.in = ByteBuffer.wrap(file.readAllBytes()).position(8);
     }
+    this.pool = new Object[in.getChar()];
   }
 
-  /// The assignments of each constructor that does not delegate to another one.
-  private List<Map<String, List<Instruction>>> constructors() throws IOException {
+  /// The expression that every constructor leaves in a field, which may be inherited; otherwise
+  /// [#UNKNOWN]. The methods that a constructor calls are not read.
+  ///
+  /// @throws IOException if a class file is not available, or not supported
+  static List<Instruction> assignedTo(Class<?> type, Field field) throws IOException {
+    Set<List<Instruction>> values = new ConstructorCode(type, field).readConstructors();
+    if (values.equals(Set.of(UNTOUCHED)) && type != field.getDeclaringClass()) {
+      return assignedTo(Objects.requireNonNull(type.getSuperclass()), field);
+    }
+    return values.size() == 1 && !values.contains(UNTOUCHED) ? values.iterator().next() : UNKNOWN;
+  }
+
+  private static String internalName(Class<?> type) {
+    return type.getName().replace('.', '/');
+  }
+
+  private Set<List<Instruction>> readConstructors() throws IOException {
     readPool();
     skip(6);
     skip(2 * in.getChar()); // the interfaces
-    List<Map<String, List<Instruction>>> constructors = new ArrayList<>();
     for (int table = 0; table < 2; table++) { // the fields, and then the methods
       for (int members = in.getChar(); members > 0; members--) {
         skip(2);
@@ -96,14 +111,15 @@ final class ConstructorCode {
           boolean isCode = "Code".equals(pool[in.getChar()]);
           int length = in.getInt();
           if (isConstructor && isCode) {
-            int start = in.position();
-            readCode(in.slice(start + 8, in.getInt(start + 4)), constructors);
+            int start = in.position() + 8;
+            int codeLength = in.getInt(start - 4);
+            readCode(in.slice(start, codeLength), start + codeLength);
           }
           skip(length);
         }
       }
     }
-    return constructors;
+    return values;
   }
 
   private void readPool() throws IOException {
@@ -127,34 +143,93 @@ final class ConstructorCode {
     }
   }
 
-  private void readCode(ByteBuffer code, List<Map<String, List<Instruction>>> constructors) {
-    Map<String, List<Instruction>> assigned = new HashMap<>();
+  /// @param exceptionTable its position in the class file
+  private void readCode(ByteBuffer code, int exceptionTable) throws IOException {
+    List<Instruction> value = UNTOUCHED;
     List<Instruction> sinceThis = new ArrayList<>();
-    int skippedUntil = 0;
-    for (int at = 0, length = 1; at < code.limit() && length > 0; at += length) {
+    boolean delegates = false;
+    int conditionalUntil = 0;
+    for (int at = 0; at < code.limit(); at += length(code, at)) {
       int opcode = Byte.toUnsignedInt(code.get(at));
-      length = LENGTHS.charAt(opcode) - '0';
       Object operand = operand(opcode, code, at + 1);
-      if (operand instanceof Member member && member.owner.equals(owner)) {
-        if (member.name.equals("<init>")) {
-          return;
-        }
-        if (opcode == PUTFIELD) {
-          assigned.put(member.name, at < skippedUntil ? UNKNOWN : List.copyOf(sinceThis));
+      if (operand instanceof Member member) {
+        delegates |= member.owner.equals(owner) && member.name.equals("<init>");
+        if (opcode == PUTFIELD && isField(member)) {
+          boolean isCertain = at >= conditionalUntil && !isInTryBlock(at, exceptionTable);
+          value = isCertain ? List.copyOf(sinceThis) : UNKNOWN;
+        } else if (opcode == GETFIELD && isField(member)) {
+          if (sinceThis.stream().anyMatch(earlier -> earlier.opcode != DUP)) {
+            return; // it copies another object, whose value the other constructors have decided
+          }
+          // The constructor may go on to fill a collection, for example.
+          value = Scalars.includes(field.getType()) ? value : UNKNOWN;
         }
       }
-      if ((opcode >= IFEQ && opcode <= GOTO) || opcode == IFNULL || opcode == IFNONNULL) {
-        skippedUntil = Math.max(skippedUntil, at + code.getShort(at + 1));
-      } else if (opcode == RETURN) {
-        skippedUntil = code.limit();
-      }
+      conditionalUntil = Math.max(conditionalUntil, farthestJump(code, at));
       if (opcode == ALOAD_0) {
         sinceThis.clear();
       } else {
         sinceThis.add(new Instruction(opcode, operand));
       }
     }
-    constructors.add(assigned);
+    if (!delegates || !value.equals(UNTOUCHED)) {
+      values.add(value);
+    }
+  }
+
+  private boolean isField(Member member) {
+    return member.name.equals(field.getName())
+        && (member.owner.equals(owner)
+            || member.owner.equals(internalName(field.getDeclaringClass())));
+  }
+
+  private boolean isInTryBlock(int at, int exceptionTable) {
+    for (int i = 0; i < in.getChar(exceptionTable); i++) {
+      int entry = exceptionTable + 2 + 8 * i;
+      if (at >= in.getChar(entry) && at < in.getChar(entry + 2)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static int length(ByteBuffer code, int at) throws IOException {
+    int opcode = Byte.toUnsignedInt(code.get(at));
+    int table = switchTable(at);
+    int length =
+        switch (opcode) {
+          case TABLESWITCH ->
+              table - at + 16 + 4 * (code.getInt(table + 8) - code.getInt(table + 4));
+          case LOOKUPSWITCH -> table - at + 8 + 8 * code.getInt(table + 4);
+          case WIDE -> Byte.toUnsignedInt(code.get(at + 1)) == IINC ? 6 : 4;
+          default -> LENGTHS.charAt(opcode) - '0';
+        };
+    if (length <= 0) {
+      throw new IOException("unsupported opcode " + opcode);
+    }
+    return length;
+  }
+
+  /// The operands of a switch start at the next multiple of four.
+  private static int switchTable(int at) {
+    return (at + 4) & -4;
+  }
+
+  /// The position up to which an instruction may skip the code that follows it.
+  private static int farthestJump(ByteBuffer code, int at) throws IOException {
+    int opcode = Byte.toUnsignedInt(code.get(at));
+    if ((opcode >= IFEQ && opcode <= GOTO) || opcode == IFNULL || opcode == IFNONNULL) {
+      return at + code.getShort(at + 1);
+    }
+    if (opcode == TABLESWITCH || opcode == LOOKUPSWITCH) {
+      int farthest = code.getInt(switchTable(at));
+      int step = opcode == TABLESWITCH ? 4 : 8;
+      for (int target = switchTable(at) + 12; target < at + length(code, at); target += step) {
+        farthest = Math.max(farthest, code.getInt(target));
+      }
+      return at + farthest;
+    }
+    return opcode == RETURN ? code.limit() : at;
   }
 
   private @Nullable Object operand(int opcode, ByteBuffer code, int at) {
@@ -162,7 +237,7 @@ final class ConstructorCode {
       case BIPUSH -> (int) code.get(at);
       case SIPUSH -> (int) code.getShort(at);
       case LDC -> constant(Byte.toUnsignedInt(code.get(at)));
-      case LDC_W, LDC2_W, GETSTATIC, PUTFIELD, INVOKESPECIAL, INVOKESTATIC ->
+      case LDC_W, LDC2_W, GETSTATIC, GETFIELD, PUTFIELD, INVOKESPECIAL, INVOKESTATIC ->
           constant(code.getChar(at));
       default -> null;
     };

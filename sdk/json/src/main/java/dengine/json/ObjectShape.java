@@ -144,7 +144,7 @@ final class ObjectShape implements Shape {
     long references = out.references();
     String outer = out.visit.location;
     out.open('{');
-    if (singleton != null && !isRecord && singleton.has(values) && singleton.instance() != value) {
+    if (singleton != null && !isRecord && singleton.has(values) && !singleton.is(value)) {
       markCopy("", out);
     }
     for (int i = 0; i < values.length; i++) {
@@ -265,7 +265,7 @@ final class ObjectShape implements Shape {
     if (value.getClass() != type) {
       throw notExactly(value.getClass().getName(), type.getName());
     }
-    if (!isValue && !members.isEmpty()) {
+    if (!isValue && !members.isEmpty() && !(singleton != null && singleton.is(value))) {
       visit.mutable(value);
     }
     @Nullable Object[] values = access.get(value);

@@ -73,6 +73,11 @@ final class Scalars {
     return shape != null && type.isPrimitive() && type != void.class ? shape.asPrimitive() : shape;
   }
 
+  /// Whether a type is a scalar or an enum, so that its values cannot change.
+  static boolean includes(Class<?> type) {
+    return type.isEnum() || of(type) != null;
+  }
+
   /// The shape of the class with this simple name; null if there is none.
   static @Nullable ScalarShape named(String name) {
     return SHAPES.keySet().stream()

@@ -35,8 +35,7 @@ final class Singleton {
   }
 
   private static boolean isImmutable(Field field) {
-    return Modifier.isFinal(field.getModifiers())
-        && (field.getType().isEnum() || Scalars.of(field.getType()) != null);
+    return Modifier.isFinal(field.getModifiers()) && Scalars.includes(field.getType());
   }
 
   @SuppressWarnings("ReferenceEquality")
@@ -81,6 +80,11 @@ final class Singleton {
 
   Object instance() {
     return instance;
+  }
+
+  @SuppressWarnings("ReferenceEquality")
+  boolean is(Object object) {
+    return object == instance;
   }
 
   /// Whether an object with these fields would be restored as the singleton.

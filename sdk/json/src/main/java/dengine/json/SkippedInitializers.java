@@ -33,7 +33,6 @@ final class SkippedInitializers {
       List.of(-1, 0, 1, 2, 3, 4, 5, 0L, 1L, 0f, 1f, 2f, 0d, 1d);
 
   private static final int ICONST_M1 = 0x02;
-  private static final int DUP = 0x59;
   private static final int NEW = 0xbb;
   private static final int NEWARRAY = 0xbc;
   private static final int ANEWARRAY = 0xbd;
@@ -77,7 +76,7 @@ final class SkippedInitializers {
   }
 
   private @Nullable Object initialValue(Field field) {
-    List<Instruction> code = initializers.computeIfAbsent(field, SkippedInitializers::initializer);
+    List<Instruction> code = initializers.computeIfAbsent(field, this::initializer);
     List<@Nullable Object> stack = new ArrayList<>();
     try {
       for (Instruction instruction : code) {
@@ -91,9 +90,9 @@ final class SkippedInitializers {
     }
   }
 
-  private static List<Instruction> initializer(Field field) {
+  private List<Instruction> initializer(Field field) {
     try {
-      return ConstructorCode.assignedTo(field.getDeclaringClass(), field.getName());
+      return ConstructorCode.assignedTo(type, field);
     } catch (IOException | RuntimeException unreadable) {
       return ConstructorCode.UNKNOWN;
     }
@@ -120,7 +119,8 @@ final class SkippedInitializers {
     if (opcode >= ICONST_M1 && opcode < ICONST_M1 + CONSTANTS.size()) {
       return stack.add(CONSTANTS.get(opcode - ICONST_M1));
     }
-    return opcode == NEW || opcode == DUP || opcode == CHECKCAST; // the constructor adds the object
+    // A new object is pushed when its constructor is called.
+    return opcode == NEW || opcode == ConstructorCode.DUP || opcode == CHECKCAST;
   }
 
   private boolean use(int opcode, Member member, List<@Nullable Object> stack)

@@ -55,7 +55,7 @@ final class SortKeys extends ObjectOutputStream {
       return of(comparator).stream()
           .flatMap(function -> Stream.of(function.getClass().getDeclaredFields()))
           .filter(field -> !Modifier.isStatic(field.getModifiers()))
-          .anyMatch(field -> !field.getType().isEnum() && Scalars.of(field.getType()) == null);
+          .anyMatch(field -> !Scalars.includes(field.getType()));
     } catch (IOException | RuntimeException unknown) {
       return true;
     }

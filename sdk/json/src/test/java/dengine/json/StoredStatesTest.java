@@ -123,6 +123,101 @@ final class StoredStatesTest {
     assertThat(Account.CREATED).hasValue(created);
   }
 
+  static class Product {
+    int stock = 5;
+    int shelf = 6;
+  }
+
+  /// All fields but `name` are new, and constructors change most of them.
+  static final class Offer extends Product {
+    final String name;
+    final List<String> history = new ArrayList<>();
+    int byDay = 1;
+    int byName = 2;
+    int ifDelegating = 3;
+    boolean isNumber;
+    int afterSwitches;
+
+    Offer(String name, DayOfWeek day) {
+      this.name = name;
+      stock = name.length();
+      shelf = 7;
+      history.add("created");
+      try {
+        var unused = Integer.parseInt(name);
+        isNumber = true;
+      } catch (NumberFormatException notANumber) {
+        history.add("named");
+      }
+      switch (day.getValue()) {
+        case 1, 2, 3, 4 -> byDay = 10;
+        default -> {}
+      }
+      switch (name) {
+        case "sale" -> byName = 20;
+        default -> {}
+      }
+      afterSwitches = 4;
+    }
+
+    Offer(String name) {
+      this(name, DayOfWeek.MONDAY);
+      ifDelegating += 30;
+    }
+  }
+
+  static final class Catalog {
+    final List<Offer> offers = new ArrayList<>();
+  }
+
+  @Test
+  void aNewFieldThatAConstructorMayChangeIsEmptyAndReported() throws IOException {
+    List<String> reported = new ArrayList<>();
+    var listener =
+        new JsonState.Listener() {
+          @Override
+          public void leftEmpty(String field) {
+            reported.add(field.replace("Offer.", ""));
+          }
+        };
+    byte[] stored = "{\"offers\":[{\"name\":\"sale\"}]}".getBytes(UTF_8);
+
+    Catalog catalog =
+        new JsonState<>(Catalog::new, listener).read(new ByteArrayInputStream(stored));
+
+    assertThat(reported)
+        .containsExactly("stock", "history", "byDay", "byName", "ifDelegating", "isNumber");
+    assertThat(catalog.offers.get(0).shelf).isEqualTo(7);
+    assertThat(catalog.offers.get(0).afterSwitches).isEqualTo(4);
+  }
+
+  /// All fields but `owner` are new.
+  static final class Card {
+    final String owner;
+    final List<String> notes = new ArrayList<>();
+    int limit = 5000;
+
+    Card(String owner) {
+      this.owner = owner;
+    }
+
+    Card(Card other) {
+      owner = other.owner;
+      notes.addAll(other.notes);
+      limit = other.limit;
+    }
+  }
+
+  record Wallet(List<Card> cards) {}
+
+  @Test
+  void aCopyConstructorDoesNotHideAnInitializer() throws IOException {
+    Card card = read(() -> new Wallet(List.of()), "{\"cards\":[{\"owner\":\"ada\"}]}").cards.get(0);
+
+    assertThat(card.limit).isEqualTo(5000);
+    assertThat(card.notes).isEmpty();
+  }
+
   sealed interface Phase {}
 
   static final class Idle implements Phase {
@@ -182,6 +277,16 @@ final class StoredStatesTest {
             List.of(
                 Idle.INSTANCE, Busy.getInstance(), Lazy.getInstance(), Named.INSTANCE, Done.DONE),
             (restored, singleton) -> assertThat(restored).isSameAs(singleton));
+    assertThat(write(Machine::new, machine)).isEqualTo(stored);
+  }
+
+  @Test
+  void copiesOfASingletonThatAnEarlierReleaseHasStoredCanBeSavedAgain() throws IOException {
+    String stored =
+        "{\"phases\":[{\"Named\":{\"name\":\"named\"}},{\"Named\":{\"name\":\"named\"}}]}";
+
+    Machine machine = read(Machine::new, stored);
+
     assertThat(write(Machine::new, machine)).isEqualTo(stored);
   }
 
