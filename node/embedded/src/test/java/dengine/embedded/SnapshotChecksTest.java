@@ -1,6 +1,7 @@
 package dengine.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.service.Command;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -145,6 +147,7 @@ final class SnapshotChecksTest {
     Service<Till, Void> withDigest = TILL.digest(till -> till.amounts.size());
     return Stream.of(
         TILL.snapshotView(copyThat(copy -> copy.amounts.put(3, List.of()))),
+        withDigest.snapshotView(copyThat(copy -> copy.amounts.put(3, List.of()))),
         withDigest.snapshotView(copyThat(copy -> copy.total = 0)),
         withDigest.snapshotView(copyThat(copy -> copy.amounts = Map.copyOf(copy.amounts))));
   }
@@ -164,7 +167,7 @@ final class SnapshotChecksTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("medium")
   void aCopyWithAnotherDigestFailsTheSnapshotOfALargeState() {
     var service =
         Service.of("till", Till::new)
@@ -182,18 +185,78 @@ final class SnapshotChecksTest {
     }
   }
 
+  static final class Register {
+    Set<Integer> ids = new HashSet<>();
+    Till till = new Till();
+
+    void add(Add add) {
+      IntStream.range(0, add.amount).forEach(ids::add);
+      till.total++;
+    }
+
+    Register copyWithoutTill() {
+      Register copy = new Register();
+      copy.ids = Set.copyOf(ids);
+      return copy;
+    }
+  }
+
+  @Test
+  void aSmallFieldOfALargeStateIsComparedWithItsCopy() {
+    var service =
+        Service.of("register", Register::new)
+            .action(Add.class, (register, add, context) -> register.add(add))
+            .snapshotView(Register::copyWithoutTill);
+    try (var node = ServiceReplica.start(config(), service)) {
+      node.submit(new Add(30_000));
+      node.admin().createSnapshot();
+    }
+
+    try (var node = ServiceReplica.start(config(), service)) {
+      assertThat(node.<Integer>read(register -> register.till.total)).isEqualTo(1);
+    }
+  }
+
+  @Test
+  @Tag("medium")
+  void aCopyMayHaveAnotherDigestIfTheRestoredStateHasTheRightOne() {
+    var service =
+        Service.of("register", Register::new)
+            .action(Add.class, (register, add, context) -> register.add(add))
+            .digest(register -> List.copyOf(register.ids).hashCode())
+            .snapshotView(
+                register -> {
+                  Register copy = register.copyWithoutTill();
+                  copy.till = register.till.copy();
+                  return copy;
+                });
+    try (var node = ServiceReplica.start(config(), service)) {
+      node.submit(new Add(200_000));
+
+      assertThatCode(() -> node.admin().createSnapshot()).doesNotThrowAnyException();
+    }
+  }
+
   /// The node's threads come from a pool, so only the stack tells what this one is doing.
   private static boolean holdsUpCommands() {
+    return isCalledBy(Applier.class.getName());
+  }
+
+  private static boolean isCalledBy(String className) {
     return StackWalker.getInstance()
-        .walk(frames -> frames.anyMatch(it -> it.getClassName().equals(Applier.class.getName())));
+        .walk(frames -> frames.anyMatch(it -> it.getClassName().equals(className)));
   }
 
   record Item(int id) {
     static final int COUNT = 30_000;
     static final AtomicInteger READS_OF_LAST = new AtomicInteger();
+    static final AtomicInteger DIGESTS_FOR_REPLAY = new AtomicInteger();
 
     @Override
     public int id() {
+      if (id == 1 && isCalledBy("dengine.machine.typed.OutcomeRecorder")) {
+        DIGESTS_FOR_REPLAY.incrementAndGet();
+      }
       if (id == COUNT && holdsUpCommands()) {
         READS_OF_LAST.incrementAndGet();
       }
@@ -230,6 +293,20 @@ final class SnapshotChecksTest {
       node.admin().createSnapshot();
 
       assertThat(Item.READS_OF_LAST).hasValue(0);
+    }
+  }
+
+  @Test
+  void aStateThatHasAViewAndIsTooLargeForADigestIsNotHashedAfterEachCommand() {
+    Item.DIGESTS_FOR_REPLAY.set(0);
+    var service =
+        Service.of("shop", Shop::new)
+            .action(Add.class, (shop, add, context) -> shop.fill())
+            .snapshotView(Shop::copy);
+    try (var node = ServiceReplica.start(config(), service)) {
+      IntStream.range(0, 5).forEach(amount -> node.submit(new Add(amount)));
+
+      assertThat(Item.DIGESTS_FOR_REPLAY).hasValue(1);
     }
   }
 
@@ -286,7 +363,7 @@ final class SnapshotChecksTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("medium")
   void aLargeSnapshotOfAStateMachineIsLoadedOnTrialInTheBackground() {
     Set<Boolean> pauses = ConcurrentHashMap.newKeySet();
     try (var node = Replica.start(config(), () -> new Sum(new AtomicLong(), pauses))) {
@@ -300,7 +377,7 @@ final class SnapshotChecksTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("medium")
   void instancesThatShareTheirStateAreNotLoadedWhileCommandsRun() {
     Set<Boolean> pauses = ConcurrentHashMap.newKeySet();
     AtomicLong shared = new AtomicLong();

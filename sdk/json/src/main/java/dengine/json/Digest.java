@@ -66,6 +66,11 @@ final class Digest {
     return remaining;
   }
 
+  /// Allows this many values from now on.
+  void limitTo(long maxValues) {
+    remaining = maxValues;
+  }
+
   /// Counts values toward the limit without hashing them.
   void count(long values) {
     remaining -= values;

@@ -187,8 +187,7 @@ public final class JsonState<S> {
   /// element, each map entry and each field without a default value counts as one.
   public OptionalLong digest(S state, int maxValues) throws IOException {
     try {
-      Digest digest = new Digest(Dialect.STATE, maxValues);
-      prepare(digest.visit, state, false);
+      Digest digest = newDigest(state, false, maxValues);
       return digest.finish(shape.digest(state, digest));
     } catch (RuntimeException failure) {
       throw new JsonException("cannot compute the digest of the state: " + failure, failure);
@@ -196,23 +195,36 @@ public final class JsonState<S> {
   }
 
   /// A hash of each whole field, by its class and name, to compare a state with a copy. It includes
-  /// the order of the state's own linked collections. Empty for a state that is too large, as
-  /// with [#digest].
-  public Optional<Map<String, Long>> hashFields(S state, boolean isCopy, int maxValues)
+  /// the order of the state's own linked collections. It is empty for a field that has more than
+  /// `maxValues` values.
+  public Map<String, OptionalLong> hashFields(S state, boolean isCopy, int maxValues)
       throws IOException {
     try {
-      Digest digest = new Digest(Dialect.STATE, maxValues);
-      prepare(digest.visit, state, isCopy);
-      Map<String, Long> hashes = new LinkedHashMap<>();
+      Digest digest = newDigest(state, isCopy, maxValues);
+      Map<String, OptionalLong> hashes = new LinkedHashMap<>();
       @Nullable Object[] values = shape.values(state, digest.visit);
       for (ObjectShape.Member member : shape.membersFor(values, digest.visit)) {
+        Object value = values[hashes.size()];
+        if ((value instanceof Collection || value instanceof Map) && size(value) > maxValues) {
+          hashes.put(member.location(), OptionalLong.empty());
+          continue;
+        }
+        // One digest also finds the objects that two fields share, unless it has given up halfway.
+        digest = digest.isExhausted() ? newDigest(state, isCopy, maxValues) : digest;
+        digest.limitTo(maxValues);
         digest.order = 1;
-        long contents = digest.field(member, values[hashes.size()]);
-        hashes.put(member.location(), Digest.mix(contents, digest.order));
+        long contents = digest.field(member, value);
+        hashes.put(member.location(), digest.finish(Digest.mix(contents, digest.order)));
       }
-      return digest.finish(0).isPresent() ? Optional.of(hashes) : Optional.empty();
+      return hashes;
     } catch (RuntimeException failure) {
       throw new JsonException("cannot compute the digest of the state: " + failure, failure);
     }
+  }
+
+  private Digest newDigest(S state, boolean isCopy, int maxValues) throws JsonException {
+    Digest digest = new Digest(Dialect.STATE, maxValues);
+    prepare(digest.visit, state, isCopy);
+    return digest;
   }
 }

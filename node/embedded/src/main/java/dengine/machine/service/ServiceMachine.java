@@ -69,7 +69,7 @@ public final class ServiceMachine<S, E>
   private volatile OptionalLong stateDigest = OptionalLong.empty();
 
   private volatile long nextDeadline = Long.MAX_VALUE;
-  private volatile boolean comparesState;
+  private volatile boolean comparesState = true;
 
   /// Unlike [#history], these are not replicated: a hash of the current call, and the sums of
   /// such hashes that have yet to be taken, with and without the results.
@@ -348,6 +348,9 @@ public final class ServiceMachine<S, E>
   /// A service has a view so that commands never wait for a pass over its large state.
   @Override
   public OptionalLong digestForReplay() {
+    if (savesInBackground() && !comparesState) {
+      return OptionalLong.empty(); // the next comparison of the nodes notices if it has shrunk
+    }
     OptionalLong digest = digest();
     if (digest.isEmpty() || comparesState) {
       return digest;

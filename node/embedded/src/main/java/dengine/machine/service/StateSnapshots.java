@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,7 +22,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Saves and restores the application's part of a service's state. The log is deleted behind a
@@ -111,8 +111,8 @@ final class StateSnapshots<S> implements JsonState.Listener {
         : Callbacks.digest(() -> OptionalLong.of(digest.applyAsLong(state)), log);
   }
 
-  /// Does the part of a snapshot for which commands have to wait. With a view, that never goes
-  /// through more of the state than the digest does by which the nodes compare it.
+  /// Does the part of a snapshot for which commands have to wait. With a view, this hashes only
+  /// the fields that are small.
   ///
   /// @param digest the application's own, if it has one
   /// @param isLast whether the node is stopping, so that no command waits
@@ -154,18 +154,16 @@ final class StateSnapshots<S> implements JsonState.Listener {
   private @Nullable Captured captureJson(
       JsonState<S> format, S state, S copy, FieldOutline outline, OptionalLong digest)
       throws IOException {
-    Optional<Map<String, Long>> hashes =
-        parts.digest == null
-            ? format.hashFields(state, false, MAX_HASHED_VALUES)
-            : Optional.empty();
+    Map<String, OptionalLong> hashes = format.hashFields(state, false, MAX_HASHED_VALUES);
     if (rejectsCopy(differences(format, copy, outline, hashes))) {
       return null;
     }
-    if (hashes.isEmpty() && digest.isEmpty()) {
+    if (hashes.containsValue(OptionalLong.empty()) && digest.isEmpty()) {
       doubts.warnOnce(
           "snapshot-not-verified",
           "snapshotView",
-          "only the top-level fields of its copy are compared with the state; supply a digest");
+          "the contents of its copy's large fields are not compared with the state; supply a"
+              + " digest");
     }
     JsonState.CopyWriter<S> writer = format.writerOfCopy(state);
     return out -> {
@@ -182,27 +180,22 @@ final class StateSnapshots<S> implements JsonState.Listener {
 
   /// The fields in which a copy differs from the state.
   ///
-  /// @param hashes of the state's fields, if it is small
+  /// @param hashes of the state's fields; those that are too large are compared in outline
   private List<String> differences(
-      JsonState<S> format, S copy, FieldOutline outline, Optional<Map<String, Long>> hashes)
+      JsonState<S> format, S copy, FieldOutline outline, Map<String, OptionalLong> hashes)
       throws IOException {
-    if (hashes.isEmpty()) {
-      FieldOutline ofCopy = FieldOutline.of(copy);
-      return Stream.concat(
-              outline.differences(ofCopy).stream(), outline.orderLostIn(ofCopy).stream())
-          .distinct()
-          .toList();
+    Map<String, OptionalLong> ofCopy = format.hashFields(copy, true, MAX_HASHED_VALUES);
+    Set<String> differing = new LinkedHashSet<>(hashes.keySet());
+    differing.removeIf(field -> Objects.equals(hashes.get(field), ofCopy.get(field)));
+    if (hashes.containsValue(OptionalLong.empty())) {
+      FieldOutline outlineOfCopy = FieldOutline.of(copy);
+      differing.addAll(outline.differences(outlineOfCopy));
+      differing.addAll(outline.orderLostIn(outlineOfCopy));
     }
-    // The limit only ends the work if commands keep adding to the copy.
-    Map<String, Long> ofCopy =
-        format.hashFields(copy, true, 2 * MAX_HASHED_VALUES).orElse(Map.of());
-    return hashes.get().entrySet().stream()
-        .filter(field -> !field.getValue().equals(ofCopy.get(field.getKey())))
-        .map(Map.Entry::getKey)
-        .toList();
+    return List.copyOf(differing);
   }
 
-  /// The copy may only lack a cache. Saving the state itself is right either way.
+  /// The difference may be just a cache, so the snapshot does not fail; the state itself is saved.
   private boolean rejectsCopy(List<String> differing) {
     if (differing.isEmpty() || parts.alwaysSavesView) {
       return false;
@@ -214,7 +207,7 @@ final class StateSnapshots<S> implements JsonState.Listener {
     return true;
   }
 
-  /// @param copy stands in for the restored state if that is too large to be built
+  /// @param copy what was written, if it is a copy in JSON
   private void verifyAndWrite(
       MemorySnapshot bytes,
       OptionalLong digest,
@@ -224,34 +217,37 @@ final class StateSnapshots<S> implements JsonState.Listener {
       throws IOException {
     Optional<S> loaded;
     try {
-      loaded =
-          json != null
-              ? json.verify(bytes.reader()).or(() -> Optional.ofNullable(copy))
-              : trials.fits(bytes.size()) ? Optional.of(read(bytes.reader())) : Optional.empty();
+      loaded = json != null ? json.verify(bytes.reader()) : loadIfItFits(bytes);
+      if (loaded.isEmpty() && copy != null && hasOtherDigest(copy, digest)) {
+        // The copy may only have another iteration order than a restored state.
+        loaded = Optional.of(loadIfItFits(bytes).orElse(copy));
+      }
     } catch (IOException | RuntimeException failure) {
       throw new IOException("the saved state cannot be restored: " + failure.getMessage(), failure);
     }
-    if (loaded.isPresent() && digest.isPresent()) {
-      requireDigest(loaded.get(), digest.getAsLong());
-    } else if (loaded.isPresent() && json == null) {
+    if (loaded.isPresent() && hasOtherDigest(loaded.get(), digest)) {
+      throw new IOException(
+          "the saved state is incomplete: its digest differs once it is restored");
+    }
+    if (loaded.isPresent() && digest.isEmpty() && json == null) {
       checkFields(loaded.get(), outline, bytes);
     }
     bytes.writeTo(out);
   }
 
-  private void requireDigest(S restored, long digest) throws IOException {
-    long found;
+  private Optional<S> loadIfItFits(MemorySnapshot bytes) throws IOException {
+    return trials.fits(bytes.size()) ? Optional.of(read(bytes.reader())) : Optional.empty();
+  }
+
+  private boolean hasOtherDigest(S restored, OptionalLong digest) {
     try {
-      found = Objects.requireNonNull(parts.digest).applyAsLong(restored);
+      return digest.isPresent()
+          && Objects.requireNonNull(parts.digest).applyAsLong(restored) != digest.getAsLong();
     } catch (Throwable bug) {
       Callbacks.requireSurvivable(bug);
       doubts.add(
           "digest", "it throws %s for the restored state".formatted(bug.getClass().getName()));
-      return;
-    }
-    if (found != digest) {
-      throw new IOException(
-          "the saved state is incomplete: its digest differs once it is restored");
+      return false;
     }
   }
 
