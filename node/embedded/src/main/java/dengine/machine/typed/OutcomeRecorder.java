@@ -55,8 +55,8 @@ final class OutcomeRecorder {
   private long digest;
   private long sumAtDigest;
 
-  /// The sum when the digest was last attempted.
-  private long digestedSum;
+  /// The sum at the last attempt to take a digest, even if there was none.
+  private long sumAtLastAttempt;
 
   private long credit = MAX_DIGEST_BURST_NANOS;
   private long creditedAt;
@@ -109,7 +109,7 @@ final class OutcomeRecorder {
   }
 
   private boolean takesDigest(boolean isFree) {
-    if (sum.all() == digestedSum) {
+    if (sum.all() == sumAtLastAttempt) {
       return false;
     }
     long now = clock.nanoTime();
@@ -120,7 +120,7 @@ final class OutcomeRecorder {
     }
     OptionalLong taken = digests.get();
     credit -= isFree ? 0 : clock.nanoTime() - now;
-    digestedSum = sum.all();
+    sumAtLastAttempt = sum.all();
     if (taken.isPresent()) {
       digestIndex = index;
       digest = taken.getAsLong();
@@ -154,7 +154,7 @@ final class OutcomeRecorder {
     sums.clear();
     sums.put(index, sum);
     digestIndex = 0;
-    digestedSum = sum.all();
+    sumAtLastAttempt = sum.all();
   }
 
   private long newestSnapshot() {

@@ -49,9 +49,12 @@ record ReplayCheck(
     return null;
   }
 
-  /// The digest of a service covers its timers and events. It may be older than the last commands,
-  /// whose results are then the only sign of another state. They are no such sign if results have
-  /// already differed while the state was the same.
+  /// Called if the digests match. The recorded one may be older than the last commands, so that
+  /// other results may be the only sign of another state. But if results already differed before
+  /// that digest, they are known to differ while the state does not.
+  ///
+  /// A record of release 0.5.0 has no sums of effects. There, only the digest of a service shows
+  /// that timers and events match.
   private boolean onlyResultsDiffer(Sums before) {
     boolean coversAllCommands = atDigest.all() == atEnd.all();
     OutcomeRecord.Details details = stored.details();
