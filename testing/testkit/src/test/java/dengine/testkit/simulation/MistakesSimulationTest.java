@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -96,6 +97,7 @@ final class MistakesSimulationTest {
   }
 
   @Test
+  @Tag("medium")
   void theSimulatorFindsACopyThatANodeWouldOnlyIgnore() {
     var service =
         Service.of("shop", ShopCluster.Shop::new)
@@ -129,6 +131,7 @@ final class MistakesSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("medium")
   void aReleaseThatCannotReplayCanBeRolledBack(long seed) {
     failLastUpgrade(new ShopCluster(seed, Bug.NONE));
   }
@@ -204,6 +207,7 @@ final class MistakesSimulationTest {
   }
 
   @Test
+  @Tag("medium")
   void injectedBugThatKeepsWrongPositionsIsCaught() {
     assertFound(Bug.CONSUMERS_ARE_NOT_REWOUND, MistakesSimulationTest::repairLeader, "mailed");
   }
