@@ -137,6 +137,10 @@ final class NodeSettings {
     adjustments.add(typed -> typed.withHistory(bounds));
   }
 
+  void keepTls(NodeTls tls) {
+    adjustments.add(typed -> typed.withTls(tls));
+  }
+
   /// Completes the typed options that follow from [#config].
   EngineConfig adjust(EngineConfig translated) {
     EngineConfig adjusted = translated;

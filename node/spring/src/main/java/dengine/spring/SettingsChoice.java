@@ -6,6 +6,7 @@ import dengine.engine.spi.StorageException;
 import dengine.kv.VersionHistory.Bounds;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.StateMachineKind;
+import dengine.tls.TlsMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,7 +86,20 @@ final class SettingsChoice {
       return merged.map(Candidate::settings).orElseGet(() -> reader.apply(variables));
     }
     warn(own.get().config().dataDir());
-    return stored.map(data -> reopen(data, own.get(), merged)).orElse(own.get().settings());
+    NodeSettings settings =
+        stored.map(data -> reopen(data, own.get(), merged)).orElse(own.get().settings());
+    merged
+        .filter(node -> protectPortOf(own.get(), node))
+        .ifPresent(node -> settings.keepTls(node.config().tls()));
+    return settings;
+  }
+
+  /// Release 0.5.0 has applied such variables, and the port must not fall back to plaintext.
+  private boolean protectPortOf(Candidate own, Candidate merged) {
+    return own.hasAddress()
+        && own.config().tls().mode() == TlsMode.OFF
+        && own.config().nodeId() == merged.config().nodeId()
+        && !describeAnotherNode(merged);
   }
 
   /// @param merged empty if the variables are invalid

@@ -351,7 +351,7 @@ class ConfigImportTest {
     }
   }
 
-  private static NodeTls issueCertificates(Path files) throws IOException {
+  static NodeTls issueCertificates(Path files) throws IOException {
     Duration validity = Duration.ofDays(365);
     Path certificate = files.resolve("node.crt");
     Path key = files.resolve("node.key");

@@ -10,6 +10,8 @@ import dengine.embedded.MemberAddress;
 import dengine.fixtures.TestPorts;
 import dengine.kv.VersionHistory;
 import dengine.server.config.ServerConfig;
+import dengine.tls.TlsFiles;
+import dengine.tls.TlsMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -211,6 +213,22 @@ class PrivateNodeTest {
         with("DENGINE__STORAGE__HISTORY__MAX_AGE=" + variable)
             .withPropertyValues("dengine.embedded.storage.history.enable=true"),
         config -> assertThat(Duration.ofMillis(config.history().millis())).hasHours(hours));
+  }
+
+  @Test
+  void aPortThatVariablesHaveProtectedDoesNotFallBackToPlaintext() throws IOException {
+    TlsFiles issued = ConfigImportTest.issueCertificates(files).files();
+    String tls = "DENGINE__SECURITY__TLS__";
+    var application =
+        with(
+                tls + "MODE=require",
+                tls + "AUTHORITY=" + issued.authority().orElseThrow(),
+                tls + "CERTIFICATE=" + issued.certificate().orElseThrow(),
+                tls + "KEY=" + issued.key().orElseThrow())
+            .withPropertyValues("dengine.embedded.address=" + own);
+    application.run(this::write);
+
+    opens(application, config -> assertThat(config.tls().mode()).isEqualTo(TlsMode.REQUIRE));
   }
 
   private void write(ApplicationContext context) {
