@@ -11,12 +11,14 @@ build_stamp=target/ci/build
 # One line for each file of the checkout, with the hash of its contents. Uncommitted and new files count, so that a pass
 # still counts once they are committed. A copy of the index tells Git which files it need not read.
 list_sources() {
-  local index
+  local index code=0
   index=$(mktemp -u)
-  cp -p "$(git rev-parse --git-path index)" "$index"
-  GIT_INDEX_FILE=$index git add --all
-  GIT_INDEX_FILE=$index git -c core.quotePath=false ls-files --stage
-  rm "$index"
+  # `set -e` does not apply inside a command substitution.
+  cp -p "$(git rev-parse --git-path index)" "$index" &&
+    GIT_INDEX_FILE=$index git add --all &&
+    GIT_INDEX_FILE=$index git -c core.quotePath=false ls-files --stage || code=$?
+  rm -f "$index"
+  return $code
 }
 
 # hash_inputs KIND SOURCES: the hash of the JDK's version, and of the lines of SOURCES that a step of this kind may read.

@@ -35,7 +35,7 @@ docs() {
 
 # The tests that are too long for `verify`, but belong in the gate.
 medium-tests() {
-  test_sources | xargs grep -lF '@Tag("medium")' | run_tests medium -Pmedium
+  test_sources | run_tests medium -Pmedium
 }
 
 # slow-tests:GROUP: the tests that are tagged `slow`.

@@ -165,6 +165,17 @@ final class GateTest {
   }
 
   @Test
+  void noPassCountsIfGitCannotListTheFiles() throws IOException {
+    stepsOf("chaos");
+    git("init", "repository-without-a-commit");
+
+    Result result = gate("--list").run();
+
+    assertThat(result.exitCode()).isEqualTo(1);
+    assertThat(result.output()).contains("Git cannot list the files");
+  }
+
+  @Test
   void wrongArgumentsRunNothing() throws IOException {
     assertThat(gate("--release", "--minutes", "ten").run().output()).contains("but got 'ten'");
     assertThat(gate("--minutes", "10").run().output()).contains("--minutes needs --release");
