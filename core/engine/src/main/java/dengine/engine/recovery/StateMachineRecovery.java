@@ -205,8 +205,9 @@ final class StateMachineRecovery {
             + point.position()
             + " cannot be restored: "
             + failure.getMessage()
-            + ". Keep a copy of the directory; if the other nodes are healthy, replace this node"
-            + " with an empty one",
+            + ". If another release of the application wrote it, start that release again."
+            + " Otherwise keep a copy of the directory; if the other nodes are healthy, replace"
+            + " this node with an empty one",
         failure);
   }
 }
