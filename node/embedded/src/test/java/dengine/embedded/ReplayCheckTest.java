@@ -114,6 +114,23 @@ final class ReplayCheckTest {
     assertThat(run(till(1, "", "").version(3))).isEqualTo(6);
   }
 
+  @Test
+  void aNewVersionWithItsOwnDigestCannotChangeARuleOfThePast() {
+    run(till(1, "", "").digest(till -> till.total), 5);
+
+    assertRejected(till(2, "", "").version(2).digest(till -> till.total), "another state");
+    assertRejected(till(2, "", "").version(2).digest(till -> -till.total), "another state");
+    assertRejected(till(2, "", "").version(2), "another state");
+    assertThat(run(till(1, "new text", "").version(2).digest(till -> -till.total))).isEqualTo(5);
+  }
+
+  @Test
+  void aDigestThatChangesWithoutAVersionStartsIfTheStateIsTheSame() {
+    run(till(1, "", "").digest(till -> till.total), 5);
+
+    assertThat(run(till(1, "", "").digest(till -> -till.total))).isEqualTo(5);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void otherResultsAreAWarningIfAllElseMatches(boolean isOf050) throws IOException {

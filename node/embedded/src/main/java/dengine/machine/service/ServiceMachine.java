@@ -71,6 +71,9 @@ public final class ServiceMachine<S, E>
   private volatile long nextDeadline = Long.MAX_VALUE;
   private volatile boolean comparesState = true;
 
+  /// Once the state has been too large, commands do not wait for another attempt.
+  private boolean lacksSecondDigest;
+
   /// Unlike [#history], these are not replicated: a hash of the current call, and the sums of
   /// such hashes that have yet to be taken, with and without the results.
   private long outcome;
@@ -362,6 +365,16 @@ public final class ServiceMachine<S, E>
   public OptionalLong defaultDigestForReplay() {
     OptionalLong small = defaultDigest(StateSnapshots.MAX_HASHED_VALUES);
     return small.isEmpty() ? largeDigest() : OptionalLong.of(digestWith(small.getAsLong()));
+  }
+
+  @Override
+  public OptionalLong secondDigestForReplay() {
+    if (!hasOwnDigest() || lacksSecondDigest) {
+      return OptionalLong.empty();
+    }
+    OptionalLong small = defaultDigest(StateSnapshots.MAX_HASHED_VALUES);
+    lacksSecondDigest = small.isEmpty();
+    return small.isEmpty() ? small : OptionalLong.of(digestWith(small.getAsLong()));
   }
 
   private OptionalLong largeDigest() {

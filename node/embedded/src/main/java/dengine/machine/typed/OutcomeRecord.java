@@ -48,7 +48,9 @@ record OutcomeRecord(
 
   /// @param sumAtDigest the sum of all outcomes when the digest was taken
   /// @param isOwnDigest whether the application has supplied the digest
-  record Details(long sumAtDigest, boolean isOwnDigest) {}
+  /// @param defaultDigest the engine's digest of the same state, if the application has its own and
+  ///     the state is small; otherwise 0
+  record Details(long sumAtDigest, boolean isOwnDigest, long defaultDigest) {}
 
   /// What release 0.5.0 does not know follows in a second record, which that release ignores. It
   /// also leaves those bytes behind, so they repeat the checksum of the first record.
@@ -60,11 +62,12 @@ record OutcomeRecord(
     byte[] second =
         MetaRecords.encode(
             incarnation,
-            Integer.BYTES + (2 + sums.size()) * Long.BYTES + 1,
+            Integer.BYTES + (3 + sums.size()) * Long.BYTES + 1,
             out -> {
               out.putInt(checksumOf(first)).putLong(sum.effects);
               sums.values().forEach(before -> out.putLong(before.effects));
               out.putLong(details.sumAtDigest).put((byte) (details.isOwnDigest ? 1 : 0));
+              out.putLong(details.defaultDigest);
             });
     return ByteBuffer.allocate(first.length + second.length).put(first).put(second).array();
   }
@@ -118,7 +121,7 @@ record OutcomeRecord(
     Sums total = new Sums(sum.all, in.getLong());
     Map<Long, Sums> earlier = new TreeMap<>();
     sums.forEach((at, before) -> earlier.put(at, new Sums(before.all, in.getLong())));
-    Details read = new Details(in.getLong(), in.get() != 0);
+    Details read = new Details(in.getLong(), in.get() != 0, in.getLong());
     return new OutcomeRecord(
         index, term, time, total, earlier, digestIndex, digest, wallMillis, version, release, read);
   }

@@ -44,6 +44,7 @@ final class OutcomeRecorder {
   private final FailureLog log;
   private final Supplier<OptionalLong> digests;
   private final Supplier<OptionalLong> defaultDigests;
+  private final Supplier<OptionalLong> secondDigests;
   private final TypedApplication application;
   private final byte[] release;
   private final TreeMap<Long, Sums> sums = new TreeMap<>(Map.of(0L, Sums.NONE));
@@ -53,6 +54,7 @@ final class OutcomeRecorder {
   private Sums sum = Sums.NONE;
   private long digestIndex;
   private long digest;
+  private long secondDigest;
   private long sumAtDigest;
 
   /// The sum at the last attempt to take a digest, even if there was none.
@@ -67,12 +69,14 @@ final class OutcomeRecorder {
 
   /// @param digests never throws
   /// @param defaultDigests what the digest is if the application supplies none; never throws
+  /// @param secondDigests see [TimedMachine#secondDigestForReplay]; never throws
   OutcomeRecorder(
       StorageEngine storage,
       Clock clock,
       FailureLog log,
       Supplier<OptionalLong> digests,
       Supplier<OptionalLong> defaultDigests,
+      Supplier<OptionalLong> secondDigests,
       TypedApplication application) {
     this.application = application;
     this.storage = storage;
@@ -80,6 +84,7 @@ final class OutcomeRecorder {
     this.log = log;
     this.digests = digests;
     this.defaultDigests = defaultDigests;
+    this.secondDigests = secondDigests;
     byte[] bytes = application.release().getBytes(StandardCharsets.UTF_8);
     this.release = Arrays.copyOf(bytes, Math.min(bytes.length, MAX_RELEASE_BYTES));
     this.creditedAt = clock.nanoTime();
@@ -119,13 +124,14 @@ final class OutcomeRecorder {
       return false;
     }
     OptionalLong taken = digests.get();
-    credit -= isFree ? 0 : clock.nanoTime() - now;
     sumAtLastAttempt = sum.all();
     if (taken.isPresent()) {
       digestIndex = index;
       digest = taken.getAsLong();
+      secondDigest = secondDigests.get().orElse(0);
       sumAtDigest = sum.all();
     }
+    credit -= isFree ? 0 : clock.nanoTime() - now;
     return taken.isPresent();
   }
 
@@ -183,7 +189,7 @@ final class OutcomeRecorder {
             clock.wallMillis(),
             application.version(),
             release,
-            new OutcomeRecord.Details(sumAtDigest, application.hasOwnDigest()));
+            new OutcomeRecord.Details(sumAtDigest, application.hasOwnDigest(), secondDigest));
     try {
       Thread.interrupted(); // a handler may have left the flag set, and that would close the file
       storage.meta().setOutcomeRecord(record.encode(storage.meta().incarnation()));

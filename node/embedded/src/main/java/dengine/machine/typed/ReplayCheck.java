@@ -28,7 +28,10 @@ record ReplayCheck(
   @Nullable String difference() {
     Sums before = stored.sums().get(from);
     OptionalLong recorded = OptionalLong.of(stored.digest());
-    boolean hasSameState = ownDigest.equals(recorded) || defaultDigest.equals(recorded);
+    boolean hasSameState =
+        ownDigest.equals(recorded)
+            || defaultDigest.equals(recorded)
+            || (hasSecondDigest() && defaultDigest.equals(secondDigest()));
     if (before != null && atEnd.all() != stored.sum().all() - before.all()) {
       if (!hasSameState || !onlyResultsDiffer(before)) {
         return "other results, exceptions, timers or events";
@@ -69,7 +72,21 @@ record ReplayCheck(
   private boolean isComparable() {
     OutcomeRecord.Details details = stored.details();
     boolean isOwn = details == null ? hasOwnDigest : details.isOwnDigest();
-    return isOwn ? ownDigest.isPresent() && stored.version() == version : defaultDigest.isPresent();
+    return isOwn
+        ? hasSecondDigest() || (ownDigest.isPresent() && stored.version() == version)
+        : defaultDigest.isPresent();
+  }
+
+  /// Whether both runs have a default digest beside the application's.
+  private boolean hasSecondDigest() {
+    return secondDigest().isPresent() && defaultDigest.isPresent();
+  }
+
+  private OptionalLong secondDigest() {
+    OutcomeRecord.Details details = stored.details();
+    return details == null || details.defaultDigest() == 0
+        ? OptionalLong.empty()
+        : OptionalLong.of(details.defaultDigest());
   }
 
   private static void warn(String event, String detail) {

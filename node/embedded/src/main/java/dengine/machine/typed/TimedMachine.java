@@ -44,6 +44,10 @@ public interface TimedMachine {
   /// What [#digestForReplay] would be if the service had neither its own digest nor a view.
   OptionalLong defaultDigestForReplay();
 
+  /// [#defaultDigestForReplay] if the application supplies a digest and the state is small. Unlike
+  /// the application's, it can be compared with that of another version.
+  OptionalLong secondDigestForReplay();
+
   /// Whether the application supplies the digest.
   boolean hasOwnDigest();
 

@@ -114,7 +114,13 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   public void recordIn(StorageEngine storage, Clock clock) {
     application.recorder =
         new OutcomeRecorder(
-            storage, clock, log, this::digestForReplay, this::defaultDigestForReplay, application);
+            storage,
+            clock,
+            log,
+            this::digestForReplay,
+            this::defaultDigestForReplay,
+            this::secondDigestForReplay,
+            application);
   }
 
   private OptionalLong digestForReplay() {
@@ -126,6 +132,12 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   private OptionalLong defaultDigestForReplay() {
     return current() instanceof TimedMachine timed
         ? Callbacks.digest(timed::defaultDigestForReplay, log)
+        : OptionalLong.empty();
+  }
+
+  private OptionalLong secondDigestForReplay() {
+    return current() instanceof TimedMachine timed
+        ? Callbacks.digest(timed::secondDigestForReplay, log)
         : OptionalLong.empty();
   }
 

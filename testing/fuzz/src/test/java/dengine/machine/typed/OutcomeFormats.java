@@ -24,7 +24,7 @@ public final class OutcomeFormats {
   public static List<Format> formats() {
     var sums = new TreeMap<>(Map.of(4L, new Sums(5, 1), 8L, new Sums(6, 2)));
     List<byte[]> seeds =
-        Stream.of(null, new Details(6, true))
+        Stream.of(null, new Details(6, true, 9))
             .map(
                 details ->
                     new OutcomeRecord(
