@@ -7,9 +7,11 @@ import dengine.kv.ExpiryBudget;
 import dengine.kv.KeyValueStore;
 import dengine.kv.Limits;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInfo;
 
 /// Runs the tests of the store with column families.
+@Tag("medium")
 class SplitLayoutStoreTest extends RocksStoreTest {
 
   @BeforeEach

@@ -40,6 +40,7 @@ final class SeatsTest {
 
   @Test
   @DengineCluster(services = Seats.class)
+  @Tag("medium")
   void aHoldSurvivesItsLeader(ServiceClient<Void> seats, Cluster cluster) {
     seats.submit(new Hold(12, "ada"));
     cluster.crash(cluster.awaitLeader());

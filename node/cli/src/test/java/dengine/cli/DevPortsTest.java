@@ -16,6 +16,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,7 @@ final class DevPortsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
+  @Tag("medium")
   void aClusterThatLosesAPortStopsAndNeverAnnouncesTheWinner(int nodes) throws IOException {
     Path kept = scratch.resolve("kept");
     DevFolder.withoutDefaultPorts(kept).prepare(nodes);

@@ -284,6 +284,7 @@ final class RealServerTest {
   }
 
   @Test
+  @Tag("medium")
   void pastRevisionsCannotBeReadWithoutAHistory() {
     assertThat(shell.run("put", "k", "old", "-o", "value")).isZero();
     String revision = shell.out.strip();

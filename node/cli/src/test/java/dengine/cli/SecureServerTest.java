@@ -84,6 +84,7 @@ final class SecureServerTest {
   }
 
   @Test
+  @Tag("medium")
   void commandsTakeCertificatesFromOptionsVariablesAndTheClientsFile() throws Exception {
     assertThat(
             shell.run(

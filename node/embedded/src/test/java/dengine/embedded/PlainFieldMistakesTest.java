@@ -251,6 +251,7 @@ final class PlainFieldMistakesTest {
   }
 
   @Test
+  @Tag("medium")
   void aStateWhoseDigestThrowsOrIsMissingIsNotCompared() {
     AtomicBoolean broken = new AtomicBoolean();
     var service = till(1).digest(till -> 1 / (broken.get() ? 0 : 1));

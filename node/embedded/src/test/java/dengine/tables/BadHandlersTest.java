@@ -135,6 +135,7 @@ final class BadHandlersTest {
   }
 
   @Test
+  @Tag("medium")
   void anEndlessLoopIsAbandonedAndItsThreadsAreBounded() {
     try (var cluster = new TablesCluster(directory, 1).startAll(service)) {
       var client = cluster.node(1).service(service);

@@ -34,6 +34,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -245,6 +246,7 @@ final class OrdinaryMistakesTest {
   }
 
   @Test
+  @Tag("medium")
   void nodesWithRandomHandlersAndDifferentSettingsAreComparedAndAgree() {
     try (var cluster = new TablesCluster(directory, 3)) {
       List<List<Order>> events = new ArrayList<>();

@@ -73,6 +73,7 @@ final class TimersTest {
   }
 
   @Test
+  @Tag("medium")
   void aTimerThatFailsOrIsUnknownIsKeptUntilAFixedReleaseRunsIt() {
     var broken =
         Bank.withReminder(
@@ -98,6 +99,7 @@ final class TimersTest {
   }
 
   @Test
+  @Tag("medium")
   void aLeaderWhoseClockIsAYearAheadFiresNothingEarly() {
     var wrong = new AheadClock(new AtomicLong(YEAR.toMillis()));
     try (var cluster = new TablesCluster(directory, 3)) {
@@ -221,6 +223,7 @@ final class TimersTest {
   record Now() implements Command<Instant> {}
 
   @Test
+  @Tag("medium")
   void aFollowersWrongClockDoesNotMoveAServiceWithPlainFields() {
     var service =
         Service.of("plain", Empty::new).command(Now.class, (state, now, context) -> context.now());

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,6 +86,7 @@ final class StandaloneEngineTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"127.0.0.1", "[::1]"})
+  @Tag("medium")
   void nodesJoinAServerThroughAnyMemberAndGetVotes(String host) throws Exception {
     assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName(host)) != null, host);
     String listen = host + ":0";

@@ -31,6 +31,7 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -141,6 +142,7 @@ final class CertificateCheckTest {
     "expired, peer.dengine.internal expired on",
     "intermediate, middle CA expired on"
   })
+  @Tag("medium")
   void unusableCertificateIsRejectedAtRenewalAndReportedAtStartup(String fault, String message)
       throws Exception {
     try (NodeCertificates running = start()) {

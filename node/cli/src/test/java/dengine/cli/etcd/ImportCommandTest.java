@@ -184,6 +184,7 @@ final class ImportCommandTest {
   }
 
   @Test
+  @Tag("medium")
   void aRunningClusterCannotSkipRevisions() {
     assertThat(runImport(snapshot, "--bump-revision=5")).isEqualTo(2);
 

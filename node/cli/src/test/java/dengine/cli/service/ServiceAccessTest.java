@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,6 +86,7 @@ final class ServiceAccessTest {
   }
 
   @Test
+  @Tag("medium")
   void eachPartNeedsItsPermission() {
     assertThat(run("ada", "submit", "shop", "Order", TEA)).as(nodes.shell.err).isZero();
     assertThat(run("ada", "list")).isZero();

@@ -74,6 +74,7 @@ final class ServiceCommandTest {
   }
 
   @Test
+  @Tag("medium")
   void failedTimersAreShownRetriedAndCancelled() {
     try (var nodes = new ShopNodes(directory, 1)) {
       nodes.output("service", "submit", "shop", "Remind", "{\"id\":\"a\"}");

@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.SequencedMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,6 +106,7 @@ final class ClusterSearchTest {
 
   @ParameterizedTest
   @CsvSource({"false, false", "true, true", "false, true", "true, false"})
+  @Tag("medium")
   void aStartingNodeBehindAForwarderMayHaveData(boolean probeHasTls, boolean nodeHasTls)
       throws IOException {
     PeerSecurity tls = security(probeHasTls || nodeHasTls);

@@ -30,6 +30,7 @@ final class RestartedReadsTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("medium")
   void aRestartedNodeWithoutAMajorityRejectsReadsUntilItHasCaughtUp() {
     try (Cluster cluster = Cluster.of(3).start(directory)) {
       IdempotentCalls.overwrite(cluster, KEY.text(), 1);

@@ -137,6 +137,7 @@ final class MistakesSimulationTest {
   }
 
   @Test
+  @Tag("medium")
   void injectedBugThatRaisesTheVersionEarlyIsCaught() {
     assertFound(
         Bug.VERSION_RISES_DURING_REPLAY, MistakesSimulationTest::failLastUpgrade, "the version");

@@ -19,6 +19,7 @@ final class PlacementSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("medium")
   void theHighestPriorityTakesOverAndKeepsLeading(long seed) {
     var cluster = new PlacedCluster(seed, 1, 9, 5);
     cluster.await(6000, () -> cluster.leader() == 2);
@@ -50,6 +51,7 @@ final class PlacementSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("medium")
   void aDrainOutranksThePriorityAndSurvivesAPowerCut(long seed) {
     var cluster = new PlacedCluster(seed, 9, 0, 0);
     cluster.await(500, () -> cluster.leader() == 1);

@@ -36,6 +36,7 @@ final class ServiceSimulationTest {
   }
 
   @Test
+  @Tag("medium")
   void twoSeedsPass() {
     assertThat(eventsOf(2, false))
         .containsKeys("timer for a delay fired", "feed full", "remote command succeeded");
