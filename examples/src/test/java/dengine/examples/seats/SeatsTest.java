@@ -39,8 +39,8 @@ final class SeatsTest {
   }
 
   @Test
-  @DengineCluster(services = Seats.class)
   @Tag("medium")
+  @DengineCluster(services = Seats.class)
   void aHoldSurvivesItsLeader(ServiceClient<Void> seats, Cluster cluster) {
     seats.submit(new Hold(12, "ada"));
     cluster.crash(cluster.awaitLeader());
