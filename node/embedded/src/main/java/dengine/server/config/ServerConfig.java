@@ -196,6 +196,11 @@ public record ServerConfig(
     return value(Settings.SERVICE_TOOLS).orElseThrow();
   }
 
+  /// The setting `monitoring.data_tools`.
+  public boolean dataTools() {
+    return value(Settings.DATA_TOOLS).orElseThrow();
+  }
+
   /// The setting `monitoring.service_api`.
   public boolean serviceApi() {
     return value(Settings.SERVICE_API).orElseThrow();

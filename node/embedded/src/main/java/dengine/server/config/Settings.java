@@ -466,6 +466,12 @@ final class Settings {
           false,
           "whether `dengine service` and the web console may look into the node's services, and"
               + " administrators may intervene");
+  static final Setting<Boolean> DATA_TOOLS =
+      flag(
+          "monitoring.data_tools",
+          false,
+          "whether administrators may change rows, drop tables, pause services and erase deleted"
+              + " data through this node");
   static final Setting<Boolean> SERVICE_API =
       flag(
           "monitoring.service_api",

@@ -15,7 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Everything that any release of a service may have stored in its tables. A leader adds its own
-/// types before it runs a command, and nothing is ever removed. Immutable.
+/// types before it runs a command, and only an operator's drop removes any. Immutable.
 ///
 /// Format: `1 count:4 (generation:4 path type)...`, with strings as `DataOutput.writeUTF` has them.
 ///
@@ -25,12 +25,59 @@ public record Schema(List<Element> elements) {
   /// The schema of a service that has never run.
   public static final Schema EMPTY = new Schema(List.of());
 
+  private static final String DROPPING = "dropping";
+
+  /// The schema of a service whose rows are being deleted.
+  public static final Schema OF_DROPPING = new Schema(List.of(new Element(0, "", DROPPING)));
+
+  /// The schema of a service whose rows have been deleted. A release may use its name again.
+  public static final Schema OF_DROPPED = new Schema(List.of(new Element(0, "", "dropped")));
+
   private static final byte FORMAT = 1;
 
   /// A path and a type of [SchemaPaths].
   ///
   /// @param generation counts the releases that have added elements, from 1
-  public record Element(int generation, String path, String type) {}
+  public record Element(int generation, String path, String type) {
+    /// Whether it records a drop instead of a type. Such elements come first.
+    public boolean isMarker() {
+      return generation == 0;
+    }
+
+    /// The stored name of its table.
+    public String table() {
+      return path.split("#", 2)[0];
+    }
+  }
+
+  /// Whether the whole service is being dropped.
+  public boolean isDropping() {
+    return equals(OF_DROPPING);
+  }
+
+  public boolean isDropped() {
+    return equals(OF_DROPPED);
+  }
+
+  /// The stored names of the tables that are being dropped. Their types are gone already.
+  public List<String> droppingTables() {
+    return elements.stream()
+        .filter(element -> element.isMarker() && !element.path.isEmpty())
+        .map(Element::path)
+        .toList();
+  }
+
+  /// Replaces the types of a table by a marker.
+  public Schema dropping(String table) {
+    List<Element> all = new ArrayList<>(without(table).elements);
+    all.addFirst(new Element(0, table, DROPPING));
+    return new Schema(List.copyOf(all));
+  }
+
+  /// Removes the types or the marker of a table.
+  public Schema without(String table) {
+    return new Schema(elements.stream().filter(it -> !it.table().equals(table)).toList());
+  }
 
   /// The number of releases that have added elements.
   public int generation() {

@@ -7,6 +7,7 @@ import dengine.proto.client.RaftClientServiceGrpc;
 import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
+import dengine.proto.v1.DataToolsGrpc;
 import dengine.proto.v1.LifecycleGrpc;
 import dengine.proto.v1.ServiceGrpc;
 import dengine.proto.v1.ServiceToolsGrpc;
@@ -82,6 +83,9 @@ public record MethodPermission(Level level, boolean peers) {
         AdminGrpc.getUpgradeMethod(),
         AuthGrpc.getListUsersMethod(),
         AuthGrpc.getChangeUsersMethod());
+    DataToolsGrpc.getServiceDescriptor()
+        .getMethods()
+        .forEach(method -> put(Level.ADMINISTRATOR, false, method));
   }
 
   private static void put(Level level, boolean peers, MethodDescriptor<?, ?>... methods) {
