@@ -37,6 +37,6 @@ final class LocalCalls {
   static <E> EventCursor.Receiver receiver(
       ServiceTypes<?, E> types, ServiceReplica.SideEffect<E> action) {
     Codec.Decoder<E> decoder = types.eventDecoder();
-    return (number, json) -> action.run(new Event<>(number, decoder.decode(json)));
+    return (number, event) -> action.run(new Event<>(number, decoder.decode(event.json())));
   }
 }

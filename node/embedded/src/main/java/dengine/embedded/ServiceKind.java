@@ -7,6 +7,7 @@ import dengine.machine.fields.ServiceMachine;
 import dengine.machine.fields.StateSnapshots;
 import dengine.machine.service.Capacities;
 import dengine.machine.service.EventCursor;
+import dengine.machine.service.FeedEvent;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMonitor;
@@ -57,7 +58,10 @@ final class ServiceKind<S, E> implements NodeSetup.Kind<ServiceReplica<S, E>> {
   }
 
   private static EventCursor.Feed feed(TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine) {
-    return (position, count) -> machine.read(service -> service.eventsAfter(position, count));
+    return (position, count) ->
+        machine.read(service -> service.eventsAfter(position, count)).stream()
+            .map(json -> new FeedEvent("", json))
+            .toList();
   }
 
   @Override

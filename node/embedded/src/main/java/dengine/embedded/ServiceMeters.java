@@ -34,6 +34,10 @@ final class ServiceMeters {
           "dengine.service.handlers.stuck",
           "threads on this node that have overrun a handler's time limit, and are still running",
           TableService::stuckThreads);
+      service.gauge(
+          "dengine.service.paused",
+          "1 while the timers and consumers are paused, otherwise 0",
+          running -> running.monitor().summary().isPaused() ? 1 : 0);
       bindIndexes(service);
     }
   }

@@ -43,6 +43,11 @@ record NodeRunnerHost(Node node, KeyValueStore store) implements RunnerHost {
   }
 
   @Override
+  public long incarnation() {
+    return node.incarnation();
+  }
+
+  @Override
   public long appliedIndex() {
     return node.appliedIndex();
   }

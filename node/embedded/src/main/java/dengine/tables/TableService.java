@@ -9,6 +9,7 @@ import dengine.engine.Node;
 import dengine.engine.spi.StorageException;
 import dengine.kv.request.Futures;
 import dengine.machine.service.CallOrigin;
+import dengine.machine.service.FeedEvent;
 import dengine.machine.service.LocalResults;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.Page;
@@ -101,12 +102,15 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
     worker.start();
   }
 
-  private List<byte[]> eventsAfter(long position, int count) {
+  private List<FeedEvent> eventsAfter(long position, int count) {
     // The second attempt covers a state that returns before the flag is set.
     for (int attempt = 1; attempt <= 2; attempt++) {
       try {
-        List<byte[]> events = stored(rows -> FeedRows.after(rows, position, count));
-        return events.stream().map(service.messages()::delivered).toList();
+        List<FeedEvent> events =
+            stored(rows -> FeedRows.withIdsAfter(service.name(), rows, position, count));
+        return events.stream()
+            .map(it -> new FeedEvent(it.id(), service.messages().delivered(it.json())))
+            .toList();
       } catch (ClusterUnavailableException discarded) {
         hasWaitingReaders.set(true);
       }

@@ -117,6 +117,7 @@ public final class TableFormats {
             new Payload.Call(utf8("{\"Buy\":{}}"), "ada", new byte[Payload.KEY_BYTES], 7),
             new Payload.OfConsumer(new ServiceEntry.AddConsumer("mail", 1)),
             new Payload.OfConsumer(new ServiceEntry.RemoveConsumer("mail")),
+            new Payload.OfPause(true),
             new Payload.OfTimer("expiry", true))
         .map(Payload::encode)
         .toList();

@@ -8,6 +8,7 @@ import dengine.grpc.call.WireError;
 import dengine.grpc.service.ReplicatedService.Events;
 import dengine.grpc.service.ReplicatedService.Source;
 import dengine.machine.service.EventCursor;
+import dengine.machine.service.FeedEvent;
 import dengine.machine.service.ServiceWorker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -110,6 +111,7 @@ final class EventFetches {
     final long due;
     final Source source;
     private final List<byte[]> events = new ArrayList<>();
+    private final List<String> ids = new ArrayList<>();
     private long bytes;
     private long last;
 
@@ -143,20 +145,22 @@ final class EventFetches {
     }
 
     @Override
-    public void accept(long number, byte[] json) {
+    public void accept(long number, FeedEvent event) {
       if (!events.isEmpty() && number != last + 1) {
         paused(); // a page has consecutive events, so it ends at one that was skipped
         return;
       }
       last = number;
-      events.add(json);
-      bytes += json.length;
+      events.add(event.json());
+      ids.add(event.id());
+      bytes += event.json().length + event.id().length();
     }
 
     @Override
     public void paused() {
       if (!events.isEmpty()) {
-        page.complete(new Events(last - events.size(), List.copyOf(events), here()));
+        page.complete(
+            new Events(last - events.size(), List.copyOf(events), List.copyOf(ids), here()));
       }
     }
   }

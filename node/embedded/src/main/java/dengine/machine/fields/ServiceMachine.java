@@ -336,7 +336,8 @@ public final class ServiceMachine<S, E>
             0,
             waits || wallTimerIsDue ? Long.MAX_VALUE : timers.nextWallTime(),
             callers.size(),
-            timeOfDay.millis()));
+            timeOfDay.millis(),
+            false));
     if (rewound) {
       rewound = false;
       monitor.doubts.rewound();

@@ -25,11 +25,10 @@ public final class EventCursor implements Subscription {
 
   /// Where the events come from.
   public interface Feed {
-    /// Up to this many events that follow a position, as JSON; none only if none can be read now.
-    /// An empty array stands for an event that is skipped, because its kind was removed.
+    /// Up to this many events that follow a position; none only if none can be read now.
     ///
     /// @throws CompactedException if the next one has been dropped
-    List<byte[]> after(long position, int count);
+    List<FeedEvent> after(long position, int count);
   }
 
   /// Where the events go.
@@ -40,7 +39,7 @@ public final class EventCursor implements Subscription {
     }
 
     /// Processes an event.
-    void accept(long number, byte[] json) throws Exception;
+    void accept(long number, FeedEvent event) throws Exception;
 
     /// Handles a failure to read or process the next event, and returns whether the cursor stays
     /// open to try again. By default it ends.
@@ -142,13 +141,13 @@ public final class EventCursor implements Subscription {
     int doubtsBefore = doubts.count();
     long number = position;
     long index = node.appliedIndex();
-    List<byte[]> page;
+    List<FeedEvent> page;
     try {
       page = feed.after(number, PAGE_EVENTS);
     } catch (StorageException.Corrupt reported) {
       return false; // the node is about to be repaired or to stop, and then wakes or ends this
     }
-    for (byte[] json : page) {
+    for (FeedEvent event : page) {
       if (jumps != jumpsBefore || doubts.count() != doubtsBefore) {
         return true;
       }
@@ -156,8 +155,8 @@ public final class EventCursor implements Subscription {
         return false;
       }
       number++;
-      if (json.length > 0) {
-        accept(number, json);
+      if (event.json().length > 0) {
+        accept(number, event);
       }
       source = source == null ? null : new Source(node.id(), index);
       advance(jumpsBefore, number);
@@ -165,11 +164,11 @@ public final class EventCursor implements Subscription {
     return !page.isEmpty();
   }
 
-  private void accept(long number, byte[] json) throws Exception {
+  private void accept(long number, FeedEvent event) throws Exception {
     boolean isListener = source != null && !receiver.isRemote();
     try (var unused =
         isListener ? monitor.calls.begin(RunningCalls.Kind.LISTENER, "", number) : null) {
-      receiver.accept(number, json);
+      receiver.accept(number, event);
     }
   }
 

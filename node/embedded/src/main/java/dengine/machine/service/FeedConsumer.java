@@ -49,7 +49,7 @@ final class FeedConsumer implements EventCursor.Receiver {
 
   private volatile RunningCalls.@Nullable Call running;
 
-  // Written by the thread that delivers.
+  // Written by the thread that delivers. During a pause, the worker clears the failure.
   private volatile @Nullable Trouble failing;
   private volatile long attempted;
   private long retryNanos = FIRST_RETRY_NANOS;
@@ -96,7 +96,9 @@ final class FeedConsumer implements EventCursor.Receiver {
     activeTerm = term;
     long position = cursor.position();
     long next = Long.MAX_VALUE;
-    if (leads && position < summary.lastEvent()) {
+    if (summary.isPaused()) {
+      failing = null; // or the pause would count as time in which it was stuck
+    } else if (leads && position < summary.lastEvent()) {
       long at = retryAt;
       if (now < at) {
         next = at;
@@ -146,17 +148,18 @@ final class FeedConsumer implements EventCursor.Receiver {
   public boolean isReady() {
     return activeTerm == node.role().term()
         && node.isLeading()
+        && !monitor.summary().isPaused()
         && node.clock().nanoTime() >= retryAt;
   }
 
   @Override
-  public void accept(long number, byte[] json) throws Exception {
+  public void accept(long number, FeedEvent event) throws Exception {
     wake.run(); // to record the previous event, in case this one takes long
     new ConsumerCall(monitor, name).begin();
     attempted = number;
     try (var call = monitor.calls.begin(RunningCalls.Kind.CONSUMER, name, number)) {
       running = call;
-      action.accept(number, json);
+      action.accept(number, event);
     } finally {
       running = null;
       ConsumerCall.end();

@@ -85,6 +85,9 @@ public final class ServiceHealth {
       return Optional.empty();
     }
     FeedConsumer consumer = consumers.apply(name);
+    if (consumer == null && summary.isPaused()) {
+      return Optional.empty();
+    }
     if (consumer == null) {
       return Optional.of(
           "does not run on the leader, and is %d events behind; start it on every node, or call"
@@ -96,10 +99,14 @@ public final class ServiceHealth {
 
   private List<String> ofReplicatedState(ServiceSummary summary) {
     List<String> all = new ArrayList<>();
-    if (summary.feedIsFull()) {
+    if (summary.feedIsFull() && summary.isPaused()) {
+      all.add(
+          "the feed has filled up during the pause, so commands that publish are rejected; run"
+              + " `dengine service resume %s`".formatted(monitor.name));
+    } else if (summary.feedIsFull()) {
       all.add("the feed is full behind a consumer, so commands that publish are rejected");
     }
-    if (summary.failedTimers() > 0) {
+    if (summary.failedTimers() > 0 && !summary.isPaused()) {
       all.add(
           "failed timers that are being retried: %d; see `dengine service timers %s --failed`"
               .formatted(summary.failedTimers(), monitor.name));

@@ -112,6 +112,7 @@ public final class ServiceMonitor {
     ServiceSummary last = summary;
     summary = next;
     if (next.lastEvent() != last.lastEvent()
+        || next.isPaused() != last.isPaused()
         || next.nextWallTime() != last.nextWallTime()
         || !next.consumers().equals(last.consumers())) {
       listener.run();

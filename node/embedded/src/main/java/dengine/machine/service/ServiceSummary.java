@@ -12,6 +12,7 @@ import java.util.Map;
 /// @param nextWallTime when the leader has to put the time of day into the log for a timer
 /// @param callers the number of remote callers that are remembered
 /// @param timeOfDay the latest value of `Context.now`
+/// @param isPaused whether an operator has paused the timers and consumers
 public record ServiceSummary(
     long firstEvent,
     long lastEvent,
@@ -23,10 +24,11 @@ public record ServiceSummary(
     long failedTimers,
     long nextWallTime,
     int callers,
-    long timeOfDay) {
+    long timeOfDay,
+    boolean isPaused) {
 
   static final ServiceSummary EMPTY =
-      new ServiceSummary(1, 0, 0, false, Map.of(), 0, 0, 0, Long.MAX_VALUE, 0, 0);
+      new ServiceSummary(1, 0, 0, false, Map.of(), 0, 0, 0, Long.MAX_VALUE, 0, 0, false);
 
   /// The number of events that the slowest consumer has yet to process.
   public long consumerLag() {
@@ -44,6 +46,11 @@ public record ServiceSummary(
 
   /// The message for a command that a full feed has refused.
   public String whyFeedIsFull() {
+    if (isPaused) {
+      return ("the feed is full, because the service is paused and its consumers are %d events"
+              + " behind; run `dengine service resume`")
+          .formatted(consumerLag());
+    }
     return ("the feed is full, because the consumer \"%s\" is %d events behind; fix it, or remove"
             + " it with removeConsumer")
         .formatted(slowestConsumers().getFirst(), consumerLag());

@@ -90,7 +90,10 @@ final class Admission {
     return null;
   }
 
-  private static String remedy(Rank rank) {
+  private String remedy(Rank rank) {
+    if (header.isPaused) {
+      return "delete data, run `dengine service resume` so that timers and consumers free space";
+    }
     return rank.worksOffBacklog()
         ? "retry once workers, timers and consumers have freed space"
         : "delete data";

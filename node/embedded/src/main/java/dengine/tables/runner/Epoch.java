@@ -17,6 +17,7 @@ import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexGate;
 import dengine.tables.state.Keys;
 import dengine.tables.state.Layer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -110,7 +111,7 @@ final class Epoch<S, E> {
     // Last, because nothing closes the share if the constructor fails.
     this.space = parts.space().open(parts.host(), parts.capacities().feedBytes());
     this.background = new BackgroundWork(rows, indexes, space);
-    this.feed = new FeedRows(rows, header, space);
+    this.feed = new FeedRows(rows, header, space, EventIds.newOrigin(parts, id));
     this.admission = new Admission(space, header, feed, monitor, rows);
     monitor.isJammed = feed.exceeds(FeedRows.JAMMED);
   }
@@ -156,6 +157,11 @@ final class Epoch<S, E> {
     switch (payload) {
       case Payload.Call call -> {
         return keys.earlierOutcome(call);
+      }
+      case Payload.OfPause(boolean pauses) -> {
+        boolean changes = header.isPaused != pauses;
+        header.isPaused = pauses;
+        return new Outcome.Encoded(String.valueOf(changes).getBytes(StandardCharsets.UTF_8));
       }
       case Payload.OfConsumer(ServiceEntry entry) -> feed.apply(entry);
       case Payload.OfIndex(IndexRequest request) -> {
@@ -211,9 +217,9 @@ final class Epoch<S, E> {
     return timers.due(byWallClock, byWallClock ? timeOfDay : clock.atLeast(now));
   }
 
-  /// Otherwise a timer that renews itself could fill the store behind a stuck consumer.
+  /// Behind a stuck consumer, a timer that renews itself could otherwise fill the store.
   private boolean timersWait() {
-    return obstacle != null || feed.exceeds(FeedRows.JAMMED);
+    return header.isPaused || obstacle != null || feed.exceeds(FeedRows.JAMMED);
   }
 
   /// Milliseconds until a timer may be due; [Long#MAX_VALUE] if none will.

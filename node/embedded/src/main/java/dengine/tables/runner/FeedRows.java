@@ -2,6 +2,7 @@ package dengine.tables.runner;
 
 import dengine.kv.rows.RowBatch.Write;
 import dengine.machine.service.EventCursor;
+import dengine.machine.service.FeedEvent;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.session.SizedBytes;
 import dengine.tables.schema.Fields;
@@ -34,6 +35,9 @@ public final class FeedRows {
   private final Header header;
   private final SpaceAccount.Share space;
 
+  /// See [EventIds].
+  private final long origin;
+
   /// The events that have no row yet.
   private final List<byte[]> added = new ArrayList<>();
 
@@ -45,7 +49,8 @@ public final class FeedRows {
   /// As of the last batch.
   private long maxBytes;
 
-  FeedRows(PendingRows rows, Header header, SpaceAccount.Share space) {
+  FeedRows(PendingRows rows, Header header, SpaceAccount.Share space, long origin) {
+    this.origin = origin;
     this.space = space;
     this.rows = rows;
     this.header = header;
@@ -55,6 +60,24 @@ public final class FeedRows {
 
   /// Reads events from any node's store; see [EventCursor.Feed#after].
   public static List<byte[]> after(RowReader stored, long position, int count) {
+    return read(stored, position, count, (key, number, json) -> json);
+  }
+
+  /// Like [#after], with the ids of the events.
+  public static List<FeedEvent> withIdsAfter(
+      String service, RowReader stored, long position, int count) {
+    return read(
+        stored,
+        position,
+        count,
+        (key, number, json) -> new FeedEvent(EventIds.of(service, key, number, json), json));
+  }
+
+  private interface EventForm<T> {
+    T of(byte[] key, long number, byte[] json);
+  }
+
+  private static <T> List<T> read(RowReader stored, long position, int count, EventForm<T> form) {
     Header header = Header.read(stored);
     if (position >= header.lastEvent) {
       return List.of();
@@ -62,7 +85,7 @@ public final class FeedRows {
     if (position + 1 < header.firstEvent) {
       throw EventCursor.compacted(position, header.firstEvent);
     }
-    List<byte[]> events = new ArrayList<>();
+    List<T> events = new ArrayList<>();
     long[] bytes = {0};
     stored.forEach(
         Keys.of(Keys.EVENTS, position + 1),
@@ -70,7 +93,9 @@ public final class FeedRows {
         (key, value) -> {
           List<byte[]> ofRow = decode(value);
           int wanted = (int) Math.min(ofRow.size(), lastOf(key) - position);
-          events.addAll(ofRow.subList(ofRow.size() - wanted, ofRow.size()));
+          for (byte[] json : ofRow.subList(ofRow.size() - wanted, ofRow.size())) {
+            events.add(form.of(key, position + events.size() + 1, json));
+          }
           bytes[0] += value.length;
           return events.size() < count && bytes[0] < MAX_ROW_BYTES;
         });
@@ -138,7 +163,7 @@ public final class FeedRows {
   private void writeRow() {
     ByteBuffer row = ByteBuffer.allocate(addedBytes);
     added.forEach(json -> row.putInt(json.length).put(json));
-    rows.put(Keys.of(Keys.EVENTS, header.lastEvent), row.array());
+    rows.put(Keys.of(Keys.EVENTS, header.lastEvent, origin), row.array());
     header.feedBytes += addedBytes + OVERHEAD_BYTES;
     added.clear();
     addedBytes = 0;

@@ -14,12 +14,17 @@ import org.jspecify.annotations.Nullable;
 /// The counters of a service, and the positions of its consumers. Every batch stores them, and
 /// every node reads them. Not thread-safe.
 ///
-/// Format: `1 timeOfDay:8 evictedUpTo:8 callers:4 firstEvent:8 lastEvent:8 feedBytes:8
+/// Format: `format:1 timeOfDay:8 evictedUpTo:8 callers:4 firstEvent:8 lastEvent:8 feedBytes:8
 /// feedIsFull:1 timers:8 timerBytes:8 failedTimers:8 keyBytes:8 consumers:4 (name position:8)...`
 public final class Header {
 
   private static final byte FORMAT = 1;
 
+  /// The same fields, of a paused service. Release 0.5.0 would ignore an added field and run the
+  /// timers, but it can neither lead nor read events with an unknown format.
+  private static final byte PAUSED_FORMAT = 2;
+
+  boolean isPaused;
   long timeOfDay;
   long evictedUpTo;
   int callers;
@@ -51,11 +56,19 @@ public final class Header {
     return header;
   }
 
+  /// Changes a stored header into that of a paused service.
+  public static byte[] paused(byte[] stored) {
+    Header header = of(stored);
+    header.isPaused = true;
+    return header.encode();
+  }
+
   private void read(DataInputStream in) throws IOException {
     byte format = in.readByte();
-    if (format != FORMAT) {
+    if (format != FORMAT && format != PAUSED_FORMAT) {
       throw new IOException("the header of a service has the unknown format " + format);
     }
+    isPaused = format == PAUSED_FORMAT;
     timeOfDay = in.readLong();
     evictedUpTo = in.readLong();
     callers = in.readInt();
@@ -75,7 +88,7 @@ public final class Header {
   byte[] encode() {
     return Fields.write(
         out -> {
-          out.writeByte(FORMAT);
+          out.writeByte(isPaused ? PAUSED_FORMAT : FORMAT);
           out.writeLong(timeOfDay);
           out.writeLong(evictedUpTo);
           out.writeInt(callers);
@@ -127,6 +140,7 @@ public final class Header {
         failedTimers,
         Long.MAX_VALUE,
         callers,
-        timeOfDay);
+        timeOfDay,
+        isPaused);
   }
 }

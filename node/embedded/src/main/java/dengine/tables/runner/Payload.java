@@ -44,6 +44,10 @@ public sealed interface Payload {
     }
   }
 
+  /// `0x1e` pauses the timers and consumers, and `0x1f` resumes them. The result is `true` if that
+  /// has changed anything, and otherwise `false`. Release 0.5.0 does not know it.
+  record OfPause(boolean pauses) implements Payload {}
+
   /// An entry about a consumer, in the format of [EntryCodec].
   record OfConsumer(ServiceEntry entry) implements Payload {}
 
@@ -56,7 +60,12 @@ public sealed interface Payload {
   /// Whether these bytes are those of anything but a command.
   static boolean isIntervention(byte[] bytes) {
     return EntryCodec.isAboutConsumer(bytes)
+        || isPause(bytes)
         || (bytes.length > 0 && bytes[0] >= 0x11 && bytes[0] <= 0x13);
+  }
+
+  private static boolean isPause(byte[] bytes) {
+    return bytes.length == 1 && (bytes[0] == 0x1e || bytes[0] == 0x1f);
   }
 
   /// Converts it to bytes.
@@ -75,6 +84,7 @@ public sealed interface Payload {
               });
       case OfIndex(IndexRequest request) ->
           Keys.concat(new byte[] {0x13}, Fields.write(request::write));
+      case OfPause(boolean pauses) -> new byte[] {(byte) (pauses ? 0x1e : 0x1f)};
       case OfConsumer(ServiceEntry entry) -> EntryCodec.encodeOwn(entry);
       case OfTimer(String id, boolean retries) ->
           Keys.concat(new byte[] {(byte) (retries ? 0x11 : 0x12)}, KeyFormat.utf8(id));
@@ -92,6 +102,9 @@ public sealed interface Payload {
       } catch (BufferUnderflowException truncated) {
         throw new IOException("the position of a consumer is truncated", truncated);
       }
+    }
+    if (isPause(bytes)) {
+      return new OfPause(kind == 0x1e);
     }
     if (kind == 0x11 || kind == 0x12) {
       return new OfTimer(

@@ -39,6 +39,11 @@ public interface RunnerHost {
   /// @param recorded the result is earlier than this only if a majority of all voters says so
   OptionalLong timeOfDay(long recorded);
 
+  /// The random number of the node's data directory.
+  default long incarnation() {
+    return 0;
+  }
+
   /// Stops the node, because its store has failed.
   void stop(Throwable cause);
 

@@ -6,6 +6,7 @@ import dengine.api.Member;
 import dengine.api.ReadPolicy;
 import dengine.grpc.call.ResultSize;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -62,8 +63,16 @@ public interface ReplicatedService {
 
   /// The events that follow a position, as JSON.
   ///
+  /// @param ids one for each value, which is empty for a service with plain fields
   /// @param source of the position after these events
-  record Events(long after, List<byte[]> values, Source source) implements ResultSize.Known {
+  record Events(long after, List<byte[]> values, List<String> ids, Source source)
+      implements ResultSize.Known {
+
+    /// Events without ids.
+    public Events(long after, List<byte[]> values, Source source) {
+      this(after, values, Collections.nCopies(values.size(), ""), source);
+    }
+
     /// The position after these events.
     public long end() {
       return after + values.size();
@@ -71,7 +80,8 @@ public interface ReplicatedService {
 
     @Override
     public long bytes() {
-      return values.stream().mapToLong(value -> value.length).sum();
+      return values.stream().mapToLong(value -> value.length).sum()
+          + ids.stream().mapToLong(String::length).sum();
     }
   }
 

@@ -31,6 +31,11 @@ public abstract class ForwardingHost implements RunnerHost {
   }
 
   @Override
+  public long incarnation() {
+    return node.incarnation();
+  }
+
+  @Override
   public long appliedIndex() {
     return node.appliedIndex();
   }

@@ -1,0 +1,7 @@
+package dengine.machine.service;
+
+/// An event as it is read from a feed.
+///
+/// @param id empty for a service with plain fields, whose events have none
+/// @param json empty if the event is skipped, because its kind was removed
+public record FeedEvent(String id, byte[] json) {}

@@ -1,0 +1,55 @@
+package dengine.tables.runner;
+
+import dengine.tables.schema.Fields;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+
+/// Derives the ids of events, which consist of an *origin* and the event's number.
+///
+/// Each [Epoch] chooses a new origin, and stores it in the keys of its events. No epoch outlives
+/// its process, so two histories never share one after they have forked, whatever made them fork.
+/// Receivers store ids, so the id of a stored event must be the same in every release.
+final class EventIds {
+  private static final int ORIGIN_AT = 1 + Long.BYTES;
+
+  private EventIds() {}
+
+  /// The incarnation is random, and the clocks tell copies of one data directory apart.
+  static long newOrigin(RunnerParts<?, ?> parts, long epoch) {
+    return hash(
+        parts.service().name(),
+        Fields.write(
+            out -> {
+              out.writeLong(parts.host().incarnation());
+              out.writeLong(epoch);
+              out.writeLong(parts.clock().wallMillis());
+              out.writeLong(parts.clock().nanoTime());
+            }));
+  }
+
+  /// Release 0.5.0 has stored no origin, so a hash of the event takes its place.
+  ///
+  /// @param key of the row that has the event
+  /// @param json as it is stored
+  static String of(String service, byte[] key, long number, byte[] json) {
+    long origin =
+        key.length >= ORIGIN_AT + Long.BYTES
+            ? ByteBuffer.wrap(key).getLong(ORIGIN_AT)
+            : hash(service, json);
+    return HexFormat.of().toHexDigits(origin) + "-" + number;
+  }
+
+  private static long hash(String service, byte[] content) {
+    try {
+      MessageDigest sha = MessageDigest.getInstance("SHA-256");
+      sha.update(service.getBytes(StandardCharsets.UTF_8));
+      sha.update((byte) 0);
+      return ByteBuffer.wrap(sha.digest(content)).getLong();
+    } catch (NoSuchAlgorithmException missing) {
+      throw new IllegalStateException("every JDK has SHA-256", missing);
+    }
+  }
+}
