@@ -16,6 +16,12 @@ public final class SchemaPaths {
   /// Stands for a default value that is not a constant. It equals no JSON.
   public static final String VARYING = "varying";
 
+  /// The detail of a list that is an array, and so equals no other one.
+  public static final String ARRAY = "array";
+
+  /// The detail of a map whose keys are optional, so that its JSON is an array of pairs.
+  public static final String PAIRS = "pairs";
+
   private static final int MAX_PATHS = 10_000;
 
   /// What a path leads to.
@@ -27,6 +33,8 @@ public final class SchemaPaths {
   private final SortedMap<String, Part> parts = new TreeMap<>();
 
   private final SortedMap<String, String> defaults = new TreeMap<>();
+
+  private final SortedMap<String, String> details = new TreeMap<>();
 
   /// Creates an empty description.
   public SchemaPaths() {}
@@ -44,6 +52,15 @@ public final class SchemaPaths {
       throw new IllegalArgumentException(
           "the tables' types have more than " + MAX_PATHS + " components and constants");
     }
+  }
+
+  void addDetail(String path, String detail) {
+    details.put(path, detail);
+  }
+
+  /// [#ARRAY] or [#PAIRS], for the paths to which one applies.
+  public SortedMap<String, String> details() {
+    return Collections.unmodifiableSortedMap(details);
   }
 
   void addDefault(String path, String json) {

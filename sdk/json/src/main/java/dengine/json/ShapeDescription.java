@@ -30,6 +30,7 @@ final class ShapeDescription {
       paths.add(path, "bytes", null);
     } else if (shape instanceof ArrayShape array) {
       paths.add(path, "list", null);
+      paths.addDetail(path, SchemaPaths.ARRAY);
       add(path + "[]", array.component());
     } else if (shape instanceof ContainerShape container) {
       addContainer(path, container);
@@ -61,6 +62,9 @@ final class ShapeDescription {
       add(path + "[]", container.keys());
     } else {
       paths.add(path, "map", null);
+      if (container.keys() instanceof OptionalShape) {
+        paths.addDetail(path, SchemaPaths.PAIRS);
+      }
       add(path + "{}", container.keys());
       add(path + "[]", values);
     }

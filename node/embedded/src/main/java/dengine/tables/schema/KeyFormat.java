@@ -32,7 +32,8 @@ public final class KeyFormat {
   /// The longest encoded key.
   public static final int MAX_BYTES = 1024;
 
-  private static final int MAX_DEPTH = 8;
+  /// How deeply the records of a key may be nested.
+  public static final int MAX_DEPTH = 8;
 
   /// @param layout describes the bytes; keys of another layout are unreadable
   /// @param parts the formats of a record's components; otherwise empty
@@ -58,6 +59,7 @@ public final class KeyFormat {
 
   private final StoredNames names;
   private final Map<String, KeyKind> leaves = new LinkedHashMap<>();
+  private final Map<String, String> renamed = new LinkedHashMap<>();
   private final Part root;
 
   /// Adds the key's description to `paths`.
@@ -119,6 +121,7 @@ public final class KeyFormat {
     leaves.put(path, KeyKind.STRING);
     for (Object constant : type.getEnumConstants()) {
       String name = names.of(type, Components.nameOf((Enum<?>) constant));
+      noteName(path + "=", name, Components.nameOf((Enum<?>) constant));
       stored.put(constant, name);
       constants.put(name, constant);
       paths.add(path + "=" + name, "constant", null);
@@ -147,6 +150,7 @@ public final class KeyFormat {
     paths.add(path, "record", raw);
     for (int i = 0; i < components.names().size(); i++) {
       String name = names.of(raw, components.names().get(i));
+      noteName(path + ".", name, components.names().get(i));
       parts.add(part(components.types().get(i), path + "." + name, paths, depth + 1));
       layout.add(parts.getLast().layout + " " + name);
     }
@@ -165,6 +169,17 @@ public final class KeyFormat {
           Arrays.setAll(values, i -> parts.get(i).reader.apply(in));
           return unchecked(() -> components.create(values));
         });
+  }
+
+  private void noteName(String prefix, String stored, String current) {
+    if (!stored.equals(current)) {
+      renamed.put(prefix + stored, current);
+    }
+  }
+
+  /// The current names of the renamed components and constants, by their [SchemaPaths].
+  Map<String, String> renamed() {
+    return renamed;
   }
 
   private interface Access<T> {
@@ -215,7 +230,10 @@ public final class KeyFormat {
     return out;
   }
 
-  private static byte[] finish(byte[] prefix, ByteArrayOutputStream out) {
+  /// The bytes of a key that has been written after a prefix.
+  ///
+  /// @throws IllegalArgumentException if it is too long
+  public static byte[] finish(byte[] prefix, ByteArrayOutputStream out) {
     if (out.size() - prefix.length > MAX_BYTES) {
       throw new IllegalArgumentException(
           "the key has %d bytes, permitted: %d".formatted(out.size() - prefix.length, MAX_BYTES));

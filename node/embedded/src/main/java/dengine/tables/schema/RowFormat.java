@@ -68,13 +68,20 @@ public final class RowFormat {
               .formatted(table, failure.getMessage()),
           failure);
     }
+    return stored(table, conversions.size(), json);
+  }
+
+  /// The stored form of a row's JSON.
+  ///
+  /// @throws IllegalArgumentException if it is too large
+  public static byte[] stored(String table, int conversions, byte[] json) {
     if (json.length > MAX_BYTES) {
       throw new IllegalArgumentException(
           "a row of \"%s\" has %d bytes as JSON, permitted: %d; split it into several rows"
               .formatted(table, json.length, MAX_BYTES));
     }
     byte[] stored = new byte[1 + json.length];
-    stored[0] = (byte) conversions.size();
+    stored[0] = (byte) conversions;
     System.arraycopy(json, 0, stored, 1, json.length);
     return stored;
   }

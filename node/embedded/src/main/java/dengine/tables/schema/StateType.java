@@ -86,6 +86,10 @@ public final class StateType<S> {
     return paths.defaults();
   }
 
+  SortedMap<String, String> details() {
+    return paths.details();
+  }
+
   /// Creates the state from its tables and cells.
   public S create(Object[] bound) {
     try {

@@ -1,0 +1,136 @@
+package dengine.tables.schema;
+
+import dengine.json.SchemaJson;
+import dengine.json.SchemaPaths;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/// The third part of a service's stored schema: what tools must know about the tables besides their
+/// types. It has the format of a [Schema], and d-engine 0.5.0 neither reads nor writes it. An
+/// element has a path of [StateType], and one of these as its type:
+///
+/// - `=` and the name that the latest leader has for a table, or for a renamed part of a key
+/// - `recorded`, for a table whose details a leader has recorded
+/// - `removed`, for a part of a row that any leader has declared as removed
+/// - a [detail][SchemaPaths#details()] that any leader has had
+///
+/// Immutable.
+public final class SchemaDetails {
+
+  private static final String NAME = "=";
+  private static final String RECORDED = "recorded";
+
+  private final Schema stored;
+  private final Set<Schema.Element> elements;
+  private final Map<String, String> names = new LinkedHashMap<>();
+
+  public SchemaDetails(Schema stored) {
+    this.stored = stored;
+    this.elements = new LinkedHashSet<>(stored.elements());
+    elements.stream()
+        .filter(element -> element.type().startsWith(NAME))
+        .forEach(element -> names.put(element.path(), element.type().substring(NAME.length())));
+  }
+
+  /// The details after a release has taken over; empty if they stay the same.
+  ///
+  /// @param tables the first part of the schema, before the release is added to it
+  public Optional<Schema> with(StateType<?> release, Schema tables) {
+    Set<Schema.Element> all = new LinkedHashSet<>();
+    for (TableType table : release.tables()) {
+      all.add(element(table.storedName(), NAME + table.name()));
+      all.add(element(table.storedName(), RECORDED));
+      KeyFormat keys = table.keys();
+      if (keys != null) {
+        keys.renamed().forEach((path, name) -> all.add(element(path, NAME + name)));
+      }
+    }
+    release.details().forEach((path, detail) -> all.add(element(path, detail)));
+    release.paths().entrySet().stream()
+        .filter(it -> it.getKey().contains("#") && it.getValue().type().equals(SchemaPaths.REMOVED))
+        .forEach(it -> all.add(element(it.getKey(), SchemaPaths.REMOVED)));
+    // The details of a dropped table must not apply to a new one with its name.
+    Set<String> existing =
+        tables.elements().stream().map(Schema.Element::path).collect(Collectors.toSet());
+    elements.stream()
+        .filter(it -> !it.type().startsWith(NAME) && existing.contains(it.table()))
+        .forEach(all::add);
+    return Optional.of(new Schema(List.copyOf(all))).filter(next -> !next.equals(stored));
+  }
+
+  private static Schema.Element element(String path, String type) {
+    return new Schema.Element(1, path, type);
+  }
+
+  /// The latest leader's names for its tables, in their order, by their stored names.
+  public Map<String, String> tableNames() {
+    Map<String, String> tables = new LinkedHashMap<>(names);
+    tables.keySet().removeIf(path -> path.contains("#"));
+    return tables;
+  }
+
+  /// The names of the components and variants in the keys and rows of all tables.
+  public Set<String> fieldNames(Schema tables) {
+    Set<String> fields = new HashSet<>();
+    for (Schema.Element element : tables.elements()) {
+      String path = element.path();
+      int start = Math.max(path.lastIndexOf('.'), path.lastIndexOf('<')) + 1;
+      if (start > 0) {
+        fields.add(names.getOrDefault(path, path.substring(start).replace(">", "")));
+      }
+    }
+    return fields;
+  }
+
+  /// Whether a table has details. It has none if only d-engine 0.5.0 has run it.
+  public boolean isRecorded(String storedTable) {
+    return has(storedTable, RECORDED);
+  }
+
+  private boolean has(String path, String type) {
+    return elements.contains(element(path, type));
+  }
+
+  /// Describes everything that any release may have stored in a table.
+  ///
+  /// @param types the table's elements in the first part of the schema
+  public Map<String, SchemaJson.Part> parts(String storedTable, List<Schema.Element> types) {
+    Map<String, SchemaJson.Part> parts = new HashMap<>();
+    // Rows from another cluster may have a component that was removed before this one began.
+    elements.stream()
+        .filter(it -> it.type().equals(SchemaPaths.REMOVED) && it.table().equals(storedTable))
+        .forEach(it -> parts.put(it.path(), new SchemaJson.Part(it.type(), false, null)));
+    boolean isRecorded = isRecorded(storedTable);
+    Map<String, Integer> since = new HashMap<>();
+    Map<String, Integer> records = new HashMap<>();
+    for (Schema.Element element : types) {
+      String path = element.path();
+      // As Compatibility has it, a release may lack only a component that is newer than its record.
+      int added = since.computeIfAbsent(path, unused -> element.generation());
+      boolean isOriginal = added == records.getOrDefault(Compatibility.nearest(records, path), 0);
+      boolean isRequired =
+          path.startsWith("#key", storedTable.length())
+              || (isRecorded && isOriginal && !has(path, SchemaPaths.REMOVED));
+      // A release must read all earlier types, so the last one is the widest.
+      parts.put(path, new SchemaJson.Part(type(element, isRecorded), isRequired, names.get(path)));
+      if (element.type().equals("record")) {
+        records.put(path, added);
+      }
+    }
+    return parts;
+  }
+
+  private String type(Schema.Element element, boolean isRecorded) {
+    if (element.type().equals("list") && (!isRecorded || has(element.path(), SchemaPaths.ARRAY))) {
+      return SchemaPaths.ARRAY;
+    }
+    return has(element.path(), SchemaPaths.PAIRS) ? SchemaPaths.PAIRS : element.type();
+  }
+}

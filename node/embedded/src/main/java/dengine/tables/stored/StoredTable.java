@@ -1,0 +1,206 @@
+package dengine.tables.stored;
+
+import dengine.api.InvalidRequestException;
+import dengine.json.Json;
+import dengine.json.SchemaJson;
+import dengine.tables.schema.KeyFormat;
+import dengine.tables.schema.RowFormat;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/// Converts the keys and rows of a table or a cell from JSON, and its keys to JSON. Keys have no
+/// prefix here. Each format is compiled at its first use, so keep an instance for many rows.
+/// Thread-safe.
+public final class StoredTable {
+
+  private static final Json<@Nullable Object> STRINGS = Json.value(String.class);
+  private static final byte[] EMPTY = {};
+  private static final Set<String> UNQUOTED = Set.of("integer", "Boolean");
+
+  private record KeyCodec(KeyLayout layout, SchemaJson json) {}
+
+  private final String name;
+  private final String storedName;
+  private final Map<String, SchemaJson.Part> parts;
+  private final Set<String> columns;
+  private final boolean hasDetails;
+  private final SchemaJson.@Nullable Part keyPart;
+  private final int newest;
+  private final Map<Integer, SchemaJson> formats = new ConcurrentHashMap<>();
+  private volatile @Nullable KeyCodec keys;
+
+  StoredTable(
+      String name,
+      String storedName,
+      Map<String, SchemaJson.Part> parts,
+      Set<String> columns,
+      boolean hasDetails) {
+    this.name = name;
+    this.storedName = storedName;
+    this.parts = parts;
+    this.columns = columns;
+    this.hasDetails = hasDetails;
+    this.keyPart = parts.get(storedName + "#key");
+    int conversions = 0;
+    while (parts.containsKey(storedName + "#" + (conversions + 1))) {
+      conversions++;
+    }
+    this.newest = conversions;
+  }
+
+  /// Its name in the release that has last led, or else its stored name.
+  public String name() {
+    return name;
+  }
+
+  public String storedName() {
+    return storedName;
+  }
+
+  public boolean isCell() {
+    return keyPart == null;
+  }
+
+  /// The number of conversions of the newest type of rows.
+  public int conversions() {
+    return newest;
+  }
+
+  /// Tells an operator what the stored schema lacks; empty if it is complete.
+  public Optional<String> caveat() {
+    return hasDetails
+        ? Optional.empty()
+        : Optional.of(
+            ("d-engine 0.5.0 stored the schema of \"%s\" without its renamed and removed parts."
+                    + " Until a release with this table leads on a newer d-engine, the table and"
+                    + " its keys have their original names, and missing fields are not detected.")
+                .formatted(name));
+  }
+
+  /// This table, but its rows may lack any field. That suits rows from another cluster, which has
+  /// run releases that this one has not.
+  public StoredTable allowingMissingFields() {
+    Map<String, SchemaJson.Part> optional = new HashMap<>(parts);
+    optional.replaceAll((path, part) -> new SchemaJson.Part(part.type(), false, part.name()));
+    return new StoredTable(name, storedName, optional, columns, hasDetails);
+  }
+
+  /// Encodes a key. Its parts may have their current or their stored names. A string needs
+  /// quotes only if it is blank, or looks like null, an object or an array.
+  ///
+  /// @param json `null` or empty for a cell
+  /// @throws InvalidRequestException if it is not a key of this table
+  public byte[] key(String json) {
+    String token = json.strip();
+    boolean isJson =
+        token.isEmpty()
+            || token.equals("null")
+            || "\"{[".indexOf(token.charAt(0)) >= 0
+            || (keyPart != null && UNQUOTED.contains(keyPart.type()));
+    return isJson ? encodeKey(json) : typedKey(json);
+  }
+
+  private byte[] encodeKey(String json) {
+    if (isCell()) {
+      if (!json.isBlank() && !json.strip().equals("null")) {
+        throw new InvalidRequestException(name + " is a cell, which has no keys");
+      }
+      return EMPTY;
+    }
+    try {
+      ByteArrayOutputStream out = new ByteArrayOutputStream();
+      keys().layout.write(keys().json.decode(json), out);
+      return KeyFormat.finish(EMPTY, out);
+    } catch (IOException | IllegalArgumentException invalid) {
+      throw invalid("key", invalid);
+    }
+  }
+
+  /// Like [#key], for a lookup that a person has typed: no string needs quotes.
+  public byte[] typedKey(String text) {
+    if (keyPart == null || keyPart.type().startsWith("(") || text.startsWith("\"")) {
+      return encodeKey(text);
+    }
+    try {
+      return encodeKey(new String(STRINGS.encode(text), StandardCharsets.UTF_8));
+    } catch (IOException invalid) {
+      throw invalid("key", invalid);
+    }
+  }
+
+  /// The JSON of a key, with current names; `null` for a cell. One that cannot be decoded, for
+  /// example because this JDK lacks its time zone, is `{"undecodable":"HEX"}`.
+  public String keyJson(byte[] key) {
+    if (isCell()) {
+      return "null";
+    }
+    try {
+      ByteBuffer in = ByteBuffer.wrap(key);
+      byte[] json = keys().json.encode(keys().layout.read(in));
+      return in.hasRemaining() ? undecodable(key) : new String(json, StandardCharsets.UTF_8);
+    } catch (IOException | RuntimeException misfit) {
+      return undecodable(key);
+    }
+  }
+
+  private static String undecodable(byte[] key) {
+    return "{\"undecodable\":\"" + HexFormat.of().formatHex(key) + "\"}";
+  }
+
+  private KeyCodec keys() {
+    KeyCodec codec = keys;
+    if (codec == null) {
+      KeyLayout layout = KeyLayout.parse(Objects.requireNonNull(keyPart).type());
+      codec = new KeyCodec(layout, new SchemaJson(storedName + "#key.", parts, columns));
+      keys = codec;
+    }
+    return codec;
+  }
+
+  /// Checks a row, and encodes it as [RowFormat] does. The fields have their stored names and keep
+  /// their order, so the JSON of a stored row yields the same bytes.
+  ///
+  /// @param conversions names the type of the row, from 0 to [#conversions()]
+  /// @throws InvalidRequestException if no release can have stored it
+  public byte[] row(String json, int conversions) {
+    if (conversions < 0 || conversions > newest) {
+      throw new InvalidRequestException(
+          ("the row has %d conversions, but those of %s have 0 to %d; first run the release that"
+                  + " has written it")
+              .formatted(conversions, name, newest));
+    }
+    try {
+      SchemaJson format =
+          formats.computeIfAbsent(
+              conversions, it -> new SchemaJson(storedName + "#" + it, parts, columns));
+      return RowFormat.stored(name, conversions, format.encode(format.decode(json)));
+    } catch (IOException | IllegalArgumentException invalid) {
+      throw invalid("row", invalid);
+    }
+  }
+
+  /// Whether two stored rows differ at most in the order of their fields.
+  public static boolean isSame(byte[] row, byte[] other) {
+    try {
+      return Arrays.equals(row, other) || (row[0] == other[0] && SchemaJson.isSame(row, other, 1));
+    } catch (IOException malformed) {
+      return false;
+    }
+  }
+
+  private InvalidRequestException invalid(String what, Exception cause) {
+    return new InvalidRequestException(
+        "not a %s of %s: %s".formatted(what, name, cause.getMessage()));
+  }
+}

@@ -1,0 +1,64 @@
+package dengine.json;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Reads and writes the JSON that [SchemaPaths] describe, without the application's classes. A
+/// record is a map by stored names, and an enum constant is its stored name. It writes what
+/// [RowJson] would, with the fields in the order in which it has read them. Thread-safe.
+public final class SchemaJson {
+
+  /// What is known about a path.
+  ///
+  /// @param type a type or a detail of [SchemaPaths]
+  /// @param isRequired whether a record must have this component
+  /// @param name what a component or a constant is written as; null for its stored name
+  public record Part(String type, boolean isRequired, @Nullable String name) {}
+
+  private final Shape shape;
+
+  /// @param parts by their paths
+  /// @param columns unknown fields that are dropped if they are null. A tool such as DuckDB gives
+  ///     each row in a file the fields of all others
+  /// @throws IllegalArgumentException if they do not describe a type at the root
+  public SchemaJson(String root, Map<String, Part> parts, Set<String> columns) {
+    this.shape = new SchemaShapes(parts, columns).take(root);
+  }
+
+  /// Checks and decodes one value, which must not be null.
+  public Object decode(String json) throws IOException {
+    for (int i = 0; i < json.length(); i++) {
+      if (Character.isSurrogate(json.charAt(i)) && json.codePointAt(i++) <= Character.MAX_VALUE) {
+        throw new JsonException("the JSON has an unpaired surrogate; write it as an escape");
+      }
+    }
+    JsonInput in = JsonInput.of(Dialect.ROW, json.getBytes(StandardCharsets.UTF_8));
+    in.isExact = true;
+    if (in.skipNull()) {
+      throw new JsonException("expected a value, but found null");
+    }
+    Object value = shape.read(in);
+    in.end();
+    return value;
+  }
+
+  /// Encodes a value such as [#decode] returns.
+  public byte[] encode(Object value) throws IOException {
+    JsonOutput out = new JsonOutput(Dialect.ROW, null);
+    out.value(shape, value);
+    return out.toBytes();
+  }
+
+  /// Whether the values that fill two arrays from an offset on differ at most in the order of
+  /// their fields, in whitespace and in escapes.
+  public static boolean isSame(byte[] one, byte[] other, int from) throws IOException {
+    Shape any = new UntypedShape();
+    return Objects.equals(
+        JsonInput.of(Dialect.ROW, one, from).value(any),
+        JsonInput.of(Dialect.ROW, other, from).value(any));
+  }
+}
