@@ -276,10 +276,10 @@ groups:
           severity: warning
         annotations:
           summary: "The feed on node {{ $labels.node }} of {{ $labels.job }} is filling up behind a consumer."
-          description: "Commands are rejected at 32 MiB. The consumer is too slow, or does not run on the leader; see 'dengine service consumers'."
+          description: "Commands are rejected at 32 MiB. The consumer is paused, is too slow, or does not run on the leader; see 'dengine service consumers'."
 
       - alert: DEngineTimersFail
-        expr: dengine_service_timers_failed > 0
+        expr: dengine_service_timers_failed > 0 unless dengine_service_paused == 1
         for: 5m
         labels:
           severity: warning

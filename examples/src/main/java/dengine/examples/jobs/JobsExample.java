@@ -48,11 +48,11 @@ final class JobsExample {
             .build();
     var engine = EmbeddedEngine.builder(config).service(JobQueue.SERVICE).start();
     var queue = engine.service(JobQueue.SERVICE);
-    queue.consume(
+    queue.consumeWithIds(
         "dead-letters",
-        event -> {
+        (event, eventId) -> {
           if (event.value() instanceof Dead(Job job)) {
-            System.out.println("dead letter: " + job);
+            System.out.println("dead letter: " + job + ", idempotency key " + eventId);
           }
         });
     engine.runUntilShutdown();

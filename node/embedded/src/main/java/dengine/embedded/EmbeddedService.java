@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// var engine = EmbeddedEngine.builder(config).service(Bank.SERVICE).start();
 /// var bank = engine.service(Bank.SERVICE);
 /// UUID receipt = bank.submit(new Transfer("ada", "bob", 5));
-/// bank.consume("mail", event -> mailer.send(event.value()));
+/// bank.consumeWithIds("mail", (event, id) -> mailer.send(id, event.value()));
 /// ```
 ///
 /// Commands, queries and subscriptions work on any node. Futures complete, and listeners run, on
@@ -40,6 +41,16 @@ import org.jspecify.annotations.Nullable;
 /// @param <S> the state
 /// @param <E> the events
 public final class EmbeddedService<S, E> implements ServiceClient<E> {
+
+  /// What a [consumer][#consumeWithIds] does for an event.
+  @FunctionalInterface
+  public interface SideEffectWithId<E> {
+    /// Runs on the leader.
+    ///
+    /// @param id the event's id, as [ServiceClient#subscribeWithIds] describes it
+    /// @throws Exception to get the same event again after a delay
+    void run(Event<E> event, String id) throws Exception;
+  }
 
   /// Keeps the engine from being reported as lost while the application has only this object.
   private final EmbeddedEngine engine;
@@ -147,6 +158,17 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
 
   @Override
   public Subscription subscribe(long after, Consumer<Event<E>> listener) {
+    Objects.requireNonNull(listener, "listener");
+    return subscribeWithIds(after, (event, id) -> listener.accept(event));
+  }
+
+  @Override
+  public Subscription subscribeWithIds(BiConsumer<Event<E>, String> listener) {
+    return subscribeWithIds(await(() -> service.lastEvent(deadline()), false), listener);
+  }
+
+  @Override
+  public Subscription subscribeWithIds(long after, BiConsumer<Event<E>, String> listener) {
     Subscription subscription =
         service.worker().subscribe(after, LocalCalls.receiver(service.types(), listener::accept));
     Set<Subscription> open = subscriptions;
@@ -161,6 +183,14 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
   /// @param name 1 to 100 letters, digits, dots, hyphens or underscores
   /// @throws IllegalArgumentException if this node already has a consumer with this name
   public void consume(String name, ServiceReplica.SideEffect<E> action) {
+    Objects.requireNonNull(action, "action");
+    consumeWithIds(name, (event, id) -> action.run(event));
+  }
+
+  /// Like [#consume], and passes each event's id too. Give that to other systems as an idempotency
+  /// key, because numbers repeat after a restore. A consumer keeps its position if a release
+  /// switches between the two methods.
+  public void consumeWithIds(String name, SideEffectWithId<E> action) {
     Objects.requireNonNull(action, "action");
     service.worker().consume(name, LocalCalls.receiver(service.types(), action));
   }

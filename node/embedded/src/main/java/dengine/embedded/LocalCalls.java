@@ -35,8 +35,9 @@ final class LocalCalls {
   ///
   /// @throws IllegalStateException if the service has no events
   static <E> EventCursor.Receiver receiver(
-      ServiceTypes<?, E> types, ServiceReplica.SideEffect<E> action) {
+      ServiceTypes<?, E> types, EmbeddedService.SideEffectWithId<E> action) {
     Codec.Decoder<E> decoder = types.eventDecoder();
-    return (number, event) -> action.run(new Event<>(number, decoder.decode(event.json())));
+    return (number, event) ->
+        action.run(new Event<>(number, decoder.decode(event.json())), event.id());
   }
 }

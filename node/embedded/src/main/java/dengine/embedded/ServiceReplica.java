@@ -197,7 +197,7 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   }
 
   private EventCursor.Receiver receiver(SideEffect<E> action) {
-    return LocalCalls.receiver(service.types(), action);
+    return LocalCalls.receiver(service.types(), (event, noId) -> action.run(event));
   }
 
   /// {@inheritDoc} A service has no users, so [Admin#auth] throws an `InvalidRequestException`.

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// A subscription of a [ReplicaClient]. It asks for the page after its position, delivers it, and
@@ -51,7 +51,7 @@ final class RemoteSubscription<E> implements Subscription {
   }
 
   private final Source<E> source;
-  private final Consumer<Event<E>> listener;
+  private final BiConsumer<Event<E>, String> listener;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private volatile long position;
 
@@ -68,7 +68,7 @@ final class RemoteSubscription<E> implements Subscription {
   private boolean interrupted;
 
   RemoteSubscription(
-      Source<E> source, long after, EventSource origin, Consumer<Event<E>> listener) {
+      Source<E> source, long after, EventSource origin, BiConsumer<Event<E>, String> listener) {
     this.source = source;
     this.position = after;
     this.origin = origin;
@@ -147,7 +147,7 @@ final class RemoteSubscription<E> implements Subscription {
         if (closed) {
           return;
         }
-        listener.accept(new Event<>(event.getNumber(), decode(event)));
+        listener.accept(new Event<>(event.getNumber(), decode(event)), event.getId());
         position = event.getNumber();
         origin = page.getSource();
       }

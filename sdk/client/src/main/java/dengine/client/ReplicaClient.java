@@ -35,6 +35,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -81,6 +82,9 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
   /// Null if the application has supplied an executor.
   private final @Nullable ExecutorService listenerThreads;
 
+  /// The `dengine` command follows services of both kinds.
+  private final boolean acceptsEmptyIds;
+
   private volatile boolean closed;
 
   private ReplicaClient(Builder<E> settings, ClientLoop loop) {
@@ -88,6 +92,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
     Tracing tracing = settings.tracing;
     this.spans = tracing == null ? CallSpans.global(cluster) : tracing.spans(cluster);
     this.deadline = settings.deadline;
+    this.acceptsEmptyIds = settings.isHandWritten;
     this.commands = new ServiceCommands(settings.service, settings.isHandWritten);
     this.dispatcher = new CallDispatcher(settings.endpoints, settings.options(), loop);
     Executor listeners = settings.listeners;
@@ -277,6 +282,39 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
 
   @Override
   public Subscription subscribe(Consumer<Event<E>> listener) {
+    return subscribeAtEnd(ignoringIds(listener));
+  }
+
+  @Override
+  public Subscription subscribeWithIds(BiConsumer<Event<E>, String> listener) {
+    return subscribeAtEnd(requiringIds(listener));
+  }
+
+  @Override
+  public Subscription subscribeWithIds(long after, BiConsumer<Event<E>, String> listener) {
+    return subscribe(after, EventSource.getDefaultInstance(), requiringIds(listener));
+  }
+
+  private BiConsumer<Event<E>, String> ignoringIds(Consumer<Event<E>> listener) {
+    Objects.requireNonNull(listener, "listener");
+    return (event, id) -> listener.accept(event);
+  }
+
+  /// With an empty idempotency key, a receiver would take all events for the same one.
+  private BiConsumer<Event<E>, String> requiringIds(BiConsumer<Event<E>, String> listener) {
+    Objects.requireNonNull(listener, "listener");
+    return (event, id) -> {
+      if (id.isEmpty() && !acceptsEmptyIds) {
+        throw new InvalidRequestException(
+            ("event %d has no id, because the service has plain fields, or its node runs a release"
+                    + " before 0.6.0; subscribe without ids, or upgrade all nodes")
+                .formatted(event.number()));
+      }
+      listener.accept(event, id);
+    };
+  }
+
+  private Subscription subscribeAtEnd(BiConsumer<Event<E>, String> listener) {
     var unused = feed();
     EventPage end =
         GrpcClient.await(
@@ -287,11 +325,11 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
   /// {@inheritDoc} A client can have 1,000 subscriptions at a time.
   @Override
   public Subscription subscribe(long after, Consumer<Event<E>> listener) {
-    return subscribe(after, EventSource.getDefaultInstance(), listener);
+    return subscribe(after, EventSource.getDefaultInstance(), ignoringIds(listener));
   }
 
-  private Subscription subscribe(long after, EventSource source, Consumer<Event<E>> listener) {
-    Objects.requireNonNull(listener, "listener");
+  private Subscription subscribe(
+      long after, EventSource source, BiConsumer<Event<E>, String> listener) {
     if (after < 0) {
       throw new InvalidRequestException("after", after, "the number of an event, or 0");
     }

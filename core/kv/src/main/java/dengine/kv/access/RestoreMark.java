@@ -6,11 +6,15 @@ import dengine.kv.StateHeader;
 import dengine.kv.StateInput;
 import dengine.kv.StateOutput;
 import dengine.kv.encoding.StoredDeadline;
+import dengine.kv.rows.RowSpace;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.BinaryOperator;
 
 /// Records in the replicated state where a restored, recovered or imported cluster begins. Earlier
 /// revisions may have been issued by the old cluster, for writes that are lost.
@@ -41,6 +45,15 @@ public final class RestoreMark {
   /// As in a backup, the history is left out and the token secret is replaced.
   public static void skipRevisions(long count, InputStream from, OutputStream to)
       throws IOException {
+    skipRevisions(count, from, to, (key, value) -> value);
+  }
+
+  /// Like [#skipRevisions(long, InputStream, OutputStream)], and edits the rows of services.
+  ///
+  /// @param rows gets the key and the value of each row, and returns its new value
+  public static void skipRevisions(
+      long count, InputStream from, OutputStream to, BinaryOperator<byte[]> rows)
+      throws IOException {
     InputStream buffered = new BufferedInputStream(from);
     StateHeader header =
         StateCopy.peek(buffered).orElseThrow(() -> new IOException("not a key-value state"));
@@ -54,9 +67,27 @@ public final class RestoreMark {
     } else {
       write(out, revision);
     }
+    boolean isPastMarker = false;
     for (; more; more = in.next()) {
-      StateCopy.record(in, out);
+      if (isPastMarker) {
+        copyRow(in, out, rows);
+      } else {
+        StateCopy.record(in, out);
+        isPastMarker =
+            in.deadline() == RowSpace.MARKER_DEADLINE
+                && RowSpace.contains(in.content(), 0, in.keyLength());
+      }
     }
     out.finish();
+  }
+
+  private static void copyRow(StateInput in, StateOutput out, BinaryOperator<byte[]> rows)
+      throws IOException {
+    byte[] key = Arrays.copyOf(in.content(), in.keyLength());
+    byte[] value =
+        rows.apply(
+            key, Arrays.copyOfRange(in.content(), key.length, key.length + in.valueLength()));
+    byte[] both = ByteBuffer.allocate(key.length + value.length).put(key).put(value).array();
+    out.add(both, 0, key.length, value.length, in.create(), in.mod(), in.version(), in.deadline());
   }
 }

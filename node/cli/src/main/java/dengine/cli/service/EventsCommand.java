@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -46,11 +46,12 @@ final class EventsCommand extends ClusterCommand {
     List<String> endpoints = cluster.endpoints(context).endpoints();
     CompletableFuture<Void> done = new CompletableFuture<>();
     AtomicLong printed = new AtomicLong();
-    Consumer<Event<String>> print =
-        event -> {
+    BiConsumer<Event<String>, String> print =
+        (event, id) -> {
           if (!done.isDone()) {
             String value = ToolCommand.text(event.value());
-            context.out().println("{\"number\":" + event.number() + ",\"event\":" + value + "}");
+            String rest = id.isEmpty() ? "}" : ",\"id\":\"" + ToolCommand.text(id) + "\"}";
+            context.out().println("{\"number\":" + event.number() + ",\"event\":" + value + rest);
             // Flushes the output. It fails when the reader of a pipe has ended, as in `| head`.
             if (context.out().checkError() || printed.incrementAndGet() == count) {
               done.complete(null);
@@ -62,7 +63,7 @@ final class EventsCommand extends ClusterCommand {
         client.subscribe(_ -> {}).close(); // fails without a cluster, instead of waiting for one
       }
       Subscription subscription =
-          after == null ? client.subscribe(print) : client.subscribe(after, print);
+          after == null ? client.subscribeWithIds(print) : client.subscribeWithIds(after, print);
       CompletableFuture.anyOf(done, subscription.ended()).join();
       return ExitCode.OK;
     } catch (CompletionException ended) {

@@ -206,6 +206,8 @@ public final class SnapshotCommand {
 
     @Mixin RevisionGap gap = new RevisionGap();
 
+    @Mixin RestoredServices services = new RestoredServices();
+
     @Override
     public Integer call() {
       NewDirectory.Founding founding = member.founding();
@@ -218,7 +220,9 @@ public final class SnapshotCommand {
             RevisionGap.isOfStore(backup)
                 ? new StartInstructions(context, member.config, directory, founding, List.of())
                 : null;
-        NewDirectory.restore(StorageOptions.DEFAULT, file, directory, founding, gap.after(backup));
+        NewDirectory.restore(
+            StorageOptions.DEFAULT, file, directory, founding, services.gapAfter(backup, gap));
+        services.report(context);
         if (start != null) {
           facts.put("start_with", start.withSeparateBackups().report());
         } else {

@@ -40,7 +40,9 @@ final class ServiceCommandTest {
           .contains("Order(item: String, count: int", "rows: 2");
       assertThat(nodes.output("service", "query", "shop", "Count")).isEqualToIgnoringNewLines("2");
       assertThat(nodes.output("service", "events", "shop", "--after", "0", "--count", "1"))
-          .isEqualToIgnoringNewLines("{\"number\":1,\"event\":{\"Ordered\":{\"item\":\"tea\"}}}");
+          .matches(
+              "\\Q{\"number\":1,\"event\":{\"Ordered\":{\"item\":\"tea\"}},\\E"
+                  + "\"id\":\"\\p{XDigit}{16}-1\"}\\R");
       assertThat(nodes.output("service", "rows", "shop", "orders", "--from", "2"))
           .contains("[2J")
           .doesNotContain("tea", "\u001b");

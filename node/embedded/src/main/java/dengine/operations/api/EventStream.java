@@ -27,6 +27,7 @@ final class EventStream implements HttpReply.Rest {
   private final String service;
   private final Runnable onClose;
   private FetchEvents.Builder next = FetchEvents.newBuilder();
+  private boolean withIds;
   private boolean ended;
 
   EventStream(ServiceGateway gateway, RequestPipeline pipeline, String service, Runnable onClose) {
@@ -38,8 +39,14 @@ final class EventStream implements HttpReply.Rest {
 
   /// Finds the position. A problem with it becomes the response's status, so a browser gives up.
   HttpReply open(HttpQuery query) {
-    if (!Set.of("after").containsAll(query.parameters().keySet())) {
-      throw new InvalidRequestException("the only parameter is after");
+    if (!Set.of("after", "ids").containsAll(query.parameters().keySet())) {
+      throw new InvalidRequestException("the only parameters are after and ids");
+    }
+    withIds = query.parameter("ids").equals("true");
+    if (!withIds
+        && query.parameters().containsKey("ids")
+        && !query.parameter("ids").equals("false")) {
+      throw new InvalidRequestException("ids: expected true or false");
     }
     String after = query.headers().getOrDefault("last-event-id", query.parameter("after"));
     if (!after.matches("\\d{0,18}")) {
@@ -78,12 +85,20 @@ final class EventStream implements HttpReply.Rest {
     long position = page.after();
     next = ServiceGateway.after(page);
     StringBuilder text = new StringBuilder();
-    for (byte[] json : page.values()) {
+    for (int i = 0; i < page.values().size(); i++) {
+      String json = new String(page.values().get(i), StandardCharsets.UTF_8);
       // The JSON has no line breaks.
       text.append("id: ").append(++position).append("\ndata: ");
-      text.append(new String(json, StandardCharsets.UTF_8)).append("\n\n");
+      text.append(withIds ? withId(position, json, page.ids().get(i)) : json).append("\n\n");
     }
     return text.isEmpty() ? ":\n\n" : text.toString();
+  }
+
+  private static String withId(long number, String json, String id) {
+    if (id.isEmpty()) {
+      throw new InvalidRequestException("ids: only the events of a service with tables have ids");
+    }
+    return "{\"number\":" + number + ",\"event\":" + json + ",\"id\":\"" + id + "\"}";
   }
 
   @Override

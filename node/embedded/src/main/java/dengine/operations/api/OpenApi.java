@@ -121,7 +121,17 @@ final class OpenApi {
                 "schema",
                 number,
                 "description",
-                "Takes precedence over `after`."));
+                "Takes precedence over `after`."),
+            object(
+                "name",
+                "ids",
+                "in",
+                "query",
+                "schema",
+                object("type", "boolean"),
+                "description",
+                "Makes the data an object with `number`, `event` and `id`. That id does not repeat"
+                    + " after a restore. Only for a service with tables."));
     JsonObject success =
         object(
             "description",

@@ -201,6 +201,7 @@ record ReplicatedServiceCalls(
     for (byte[] json : events.values()) {
       page.addEvents(
           EventPage.Event.newBuilder()
+              .setId(events.ids().get(page.getEventsCount()))
               .setNumber(++number)
               .setValue(new String(json, StandardCharsets.UTF_8)));
     }

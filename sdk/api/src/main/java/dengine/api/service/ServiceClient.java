@@ -4,6 +4,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +83,29 @@ public interface ServiceClient<E> extends AutoCloseable {
   ///
   /// @param after the number of the last event that the caller has seen; 0 for none
   Subscription subscribe(long after, Consumer<Event<E>> listener);
+
+  /// Like [#subscribe(Consumer)], and passes each event's id too.
+  ///
+  /// An id is an opaque string of at most 64 ASCII letters, digits and hyphens. It is the same on
+  /// every node and in every backup. Unlike a number, it is not issued again after a restore, by
+  /// another service or in another cluster, so use it as an idempotency key.
+  ///
+  /// @throws InvalidRequestException if the service has plain fields. A remote subscription ends
+  ///     with this exception instead, also if its node runs a release before 0.6.0
+  default Subscription subscribeWithIds(BiConsumer<Event<E>, String> listener) {
+    throw withoutIds();
+  }
+
+  /// Like [#subscribeWithIds(BiConsumer)], for the events after a position.
+  ///
+  /// @param after the number of the last event that the caller has seen; 0 for none
+  default Subscription subscribeWithIds(long after, BiConsumer<Event<E>, String> listener) {
+    throw withoutIds();
+  }
+
+  private static InvalidRequestException withoutIds() {
+    return new InvalidRequestException("only the events of a service with tables have ids");
+  }
 
   /// Ends all subscriptions and releases the client's resources.
   @Override

@@ -1,0 +1,123 @@
+package dengine.cli.service;
+
+import static dengine.cli.service.ShopNodes.LONG;
+import static dengine.cli.service.ShopNodes.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.api.InvalidRequestException;
+import dengine.client.ReplicaClient;
+import dengine.embedded.ServiceReplica;
+import dengine.machine.Service;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The ids of events, as their receivers see them.
+@Timeout(240)
+final class EventIdsTest {
+  private static final Post.Send SEND = new Post.Send("hello");
+
+  @TempDir Path directory;
+
+  @Test
+  @Tag("medium")
+  void everyKindOfReceiverGetsTheSameIdOnEveryNode() {
+    Post post = new Post(directory);
+    try (var nodes = new ShopNodes(directory, 3, Post.SERVICE);
+        var remote =
+            ReplicaClient.builder(Post.Mail.class, nodes.endpoints()).deadline(LONG).connect()) {
+      nodes.engines.values().forEach(post::consuming);
+      List<String> ids = new CopyOnWriteArrayList<>();
+      remote.subscribeWithIds((_, id) -> ids.add(id));
+
+      remote.submit(SEND);
+      remote.submit(SEND);
+
+      eventually(() -> assertThat(ids).hasSize(2).doesNotHaveDuplicates());
+      eventually(() -> assertThat(post.mailed).hasSameElementsAs(ids));
+      assertThat(nodes.engines.values())
+          .map(it -> Post.idOf(it.service(Post.SERVICE), 2))
+          .containsOnly(ids.getLast());
+      String line =
+          "{\"number\":2,\"event\":{\"Mail\":{\"text\":\"hello\"}},\"id\":\"%s\"}"
+              .formatted(ids.getLast());
+      assertThat(nodes.output("service", "events", "post", "--after=0", "--count=2").lines())
+          .endsWith(line);
+      assertThat(nodes.stream(2, "/services/post/events?after=0&ids=true", 6))
+          .endsWith("id: 2", "data: " + line);
+      assertThat(nodes.call(2, "/services/post/events?ids=yes", null)).startsWith("400");
+    }
+  }
+
+  @Test
+  @Tag("medium")
+  void oldEventsKeepTheirIdsAndNewOnesDifferInEveryHistory() {
+    Post post = new Post(directory);
+    List<String> later = new ArrayList<>();
+    String inBackup;
+    try (var engine = post.start("production")) {
+      var service = engine.service(Post.SERVICE);
+      service.submit(SEND);
+      inBackup = Post.idOf(service, 1);
+      post.backUp();
+      service.submit(SEND);
+      later.add(Post.idOf(service, 2));
+    }
+
+    assertThat(post.restore("first")).isZero();
+    assertThat(post.shell.err).contains("timers and consumers of post will run", "--paused");
+    assertThat(post.restore("second")).isZero();
+    assertThat(post.restore("no-gap", "--bump-revision=0")).isZero();
+    assertThat(post.shell.err).contains("will run");
+    assertThat(post.restore("survivor")).isZero();
+    assertThat(
+            post.shell.run(
+                "recover",
+                "--dir=" + post.path("survivor"),
+                "--to=" + post.path("recovered"),
+                "--address=" + post.address,
+                "--accept-data-loss"))
+        .as(post.shell.err)
+        .isZero();
+
+    for (String copy : List.of("first", "second", "no-gap", "recovered")) {
+      try (var engine = post.start(copy)) {
+        var service = engine.service(Post.SERVICE);
+        service.submit(SEND);
+        assertThat(Post.idOf(service, 1)).isEqualTo(inBackup);
+        later.add(Post.idOf(service, 2));
+      }
+    }
+    assertThat(later).doesNotHaveDuplicates().doesNotContain(inBackup);
+  }
+
+  static final class Fields {}
+
+  @Test
+  @Tag("medium")
+  void aServiceWithPlainFieldsRejectsIdsAndPauses() {
+    Post post = new Post(directory);
+    var plain =
+        Service.of("post", Fields::new, Post.Mail.class)
+            .action(Post.Send.class, (_, it, context) -> context.publish(new Post.Mail(it.text())));
+    try (var node = ServiceReplica.start(post.config("plain").build(), plain);
+        var remote = ReplicaClient.connect(Post.Mail.class, post.address)) {
+      node.submit(SEND);
+      post.backUp();
+
+      assertThatThrownBy(() -> Post.idOf(node, 1)).isInstanceOf(InvalidRequestException.class);
+      assertThatThrownBy(() -> Post.idOf(remote, 1)).hasMessageContaining("plain fields");
+      assertThat(post.run("service", "events", "post", "--after=0", "--count=1")).isZero();
+      assertThat(post.shell.out).contains("hello").doesNotContain("\"id\"");
+      assertThat(post.restore("copy", "--paused")).isEqualTo(2);
+      assertThat(post.shell.err).contains("plain fields");
+      assertThat(directory.resolve("copy")).doesNotExist();
+    }
+  }
+}
