@@ -40,6 +40,7 @@ import dengine.tables.TableFormats;
 import dengine.tables.TablesTarget;
 import dengine.tables.runner.RowFormats;
 import dengine.tables.state.IndexFormats;
+import dengine.tables.stored.StoredFormats;
 import dengine.tls.PemFormats;
 import java.util.List;
 
@@ -80,6 +81,7 @@ final class Targets {
               RocksFormats::formats),
           new FormatsTarget("table-parts", TableFormats::formats, RowFormats::formats),
           new FormatsTarget("indexes", IndexFormats::formats),
+          new FormatsTarget("stored-tables", StoredFormats::formats),
           new FormatsTarget("type-graph", TypeGraphFormats::formats),
           new FormatsTarget("request-frames", DirectFormats::formats),
           new FormatsTarget("headers", HeaderFormats::formats),
