@@ -218,6 +218,9 @@ final class NodeSetup {
             started.keys(),
             started.remoteCallers(),
             started.serviceTypes(),
+            started instanceof EmbeddedEngine engine
+                ? Optional.of(engine.tables())
+                : Optional.empty(),
             Optional.ofNullable(port).map(NodePort::grpc),
             ServerSettings.serviceOptions(running),
             port != null && fromSettings ? ServerSettings.members(running) : List.of(),

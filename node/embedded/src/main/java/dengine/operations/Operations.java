@@ -11,6 +11,7 @@ import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.service.ClientServices;
+import dengine.grpc.service.DataToolRpcs;
 import dengine.grpc.service.MemberServices;
 import dengine.grpc.service.ReplicatedService;
 import dengine.grpc.service.ReplicatedServicePort;
@@ -25,9 +26,11 @@ import dengine.operations.console.ClusterPage;
 import dengine.operations.console.StoreAccess;
 import dengine.operations.http.HttpEndpoints;
 import dengine.operations.http.HttpReply;
+import dengine.operations.tools.NodeDataEditor;
 import dengine.proto.v1.StatusResponse;
 import dengine.server.config.ClusterMember;
 import dengine.server.config.ServerConfig;
+import dengine.tables.TableServices;
 import dengine.tls.NodeCertificates;
 import dengine.tls.NodeTls;
 import java.io.UncheckedIOException;
@@ -65,6 +68,7 @@ public final class Operations {
       Optional<StoreAccess> keys,
       List<ReplicatedService> services,
       List<ServiceTypes<?, ?>> serviceTypes,
+      Optional<TableServices> tables,
       Optional<GrpcTransport> port,
       ServiceOptions options,
       List<ClusterMember> configuredMembers,
@@ -146,6 +150,7 @@ public final class Operations {
       running.port().ifPresent(port -> port.addToStatus(schedule::status));
     }
     running.port().ifPresent(port -> serveGrpc(running, port));
+    running.port().ifPresent(port -> serveDataTools(running, port));
     if (!running.services().isEmpty()) {
       serveServices(running);
     }
@@ -230,6 +235,12 @@ public final class Operations {
                 member,
                 running.options())
             : MemberServices.on(port, member, running.options()));
+  }
+
+  private void serveDataTools(Subject running, GrpcTransport port) {
+    var editor = new NodeDataEditor(running.tables().map(TableServices::data));
+    CallerAware users = running.keys().map(StoreAccess::users).orElse(null);
+    DataToolRpcs.serve(port, settings.dataTools() ? editor : null, users, running.options());
   }
 
   /// Problems are always reported. Everything else is opt-in.

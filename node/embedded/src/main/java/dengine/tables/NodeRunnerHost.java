@@ -2,12 +2,15 @@ package dengine.tables;
 
 import dengine.engine.Completion;
 import dengine.engine.Node;
+import dengine.engine.application.ServiceRelease;
 import dengine.engine.spi.Capacity;
 import dengine.kv.KeyValueStore;
 import dengine.kv.rows.RowSpace;
 import dengine.kv.rows.RowView;
 import dengine.tables.runner.RunnerHost;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /// The [RunnerHost] of a real node.
@@ -70,5 +73,24 @@ record NodeRunnerHost(Node node, KeyValueStore store) implements RunnerHost {
   @Override
   public void stop(Throwable cause) {
     node.services().stopNode(cause);
+  }
+
+  @Override
+  public Optional<String> obstacleToDrop(String service, String table) {
+    Map<Integer, ServiceRelease> releases = node.services().memberReleases();
+    for (int member : node.committedMembership().membership().members()) {
+      ServiceRelease release = releases.get(member);
+      if (release == null) {
+        return Optional.of(
+            "the release of node %d is not known; retry when it is running, or remove that member"
+                .formatted(member));
+      }
+      if (ServiceFeatures.mayUse(release, service, table)) {
+        return Optional.of(
+            "the release of node %d still has it; first deploy a release without it on all members"
+                .formatted(member));
+      }
+    }
+    return Optional.empty();
   }
 }

@@ -3,6 +3,7 @@ package dengine.tables;
 import dengine.engine.application.ServiceRelease;
 import dengine.engine.application.ServiceRelease.Trait;
 import dengine.tables.runner.Definition;
+import dengine.tables.schema.Compatibility;
 import dengine.tables.schema.Schema;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -50,7 +51,8 @@ final class OwnRelease {
   }
 
   private static Set<Trait> traitsOf(Definition<?, ?> service, Schema stored) {
-    if (service.compatibility(stored).obstacleToStart().isPresent()) {
+    Compatibility compatibility = service.compatibility(stored);
+    if (compatibility.obstacleToStart().isPresent() || compatibility.awaitsDrop()) {
       return Set.of(Trait.INCOMPATIBLE);
     }
     Set<String> paths =

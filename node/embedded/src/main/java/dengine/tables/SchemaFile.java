@@ -90,6 +90,18 @@ final class SchemaFile {
     }
     schemas.put(service, schema);
     histories.put(service, history);
+    write(file);
+  }
+
+  /// Forgets a service that has been dropped.
+  void remove(String service) {
+    histories.remove(service);
+    if (schemas.remove(service) != null && file != null) {
+      write(file);
+    }
+  }
+
+  private void write(Path file) {
     byte[] content =
         Fields.write(
             out -> {

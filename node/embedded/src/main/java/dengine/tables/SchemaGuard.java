@@ -9,11 +9,13 @@ import dengine.tables.state.Keys;
 import dengine.tables.state.RowReader;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /// Keeps a release from serving data that it cannot read. Tables are checked before its node
 /// starts, and again when the node has caught up. Timers and events are checked only then, because
@@ -30,6 +32,9 @@ public final class SchemaGuard {
 
   private final SchemaFile file;
 
+  /// The services in that file that this node does not run.
+  private final List<String> retired = new ArrayList<>();
+
   /// The schema of each service at the last check since the node has caught up.
   private final Map<String, byte[][]> seen = new HashMap<>();
 
@@ -41,7 +46,8 @@ public final class SchemaGuard {
     file = new SchemaFile(directory);
     file.services().stream()
         .filter(stored -> services.stream().noneMatch(service -> service.name().equals(stored)))
-        .forEach(SchemaGuard::reportMissing);
+        .forEach(retired::add);
+    retired.forEach(SchemaGuard::reportMissing);
     services.forEach(service -> require(service, file.get(service.name())));
     for (Definition<?, ?> service : services) {
       service.check().expect(file.get(service.name()), file.history(service.name()));
@@ -114,5 +120,19 @@ public final class SchemaGuard {
       require(service, rows);
     }
     return current;
+  }
+
+  /// Follows the drops in the services that this node has run before. A later release may use their
+  /// names for other types. The node must have caught up.
+  synchronized void updateRetired(Function<String, Schema> stored) {
+    for (String service : List.copyOf(retired)) {
+      Schema schema = stored.apply(service);
+      if (schema.isDropping() || schema.isDropped()) {
+        file.remove(service);
+        retired.remove(service);
+      } else {
+        file.update(service, schema, file.history(service));
+      }
+    }
   }
 }

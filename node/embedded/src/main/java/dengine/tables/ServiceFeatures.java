@@ -82,6 +82,17 @@ final class ServiceFeatures {
     return hash("index", index.signature());
   }
 
+  /// Whether a release may have a table or a cell.
+  ///
+  /// @param table its stored name; empty for the service itself
+  static boolean mayUse(ServiceRelease release, String service, String table) {
+    return table.isEmpty()
+        ? release.has(service)
+        : release.isAbridged(service)
+            || release.has(service, hash("stored/" + table, "table"))
+            || release.has(service, hash("stored/" + table, "cell"));
+  }
+
   private void addType(String path, TypeGraph graph, int position) {
     if (features.size() > ServiceRelease.MAX_FEATURES) {
       return;

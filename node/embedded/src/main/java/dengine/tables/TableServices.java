@@ -1,5 +1,7 @@
 package dengine.tables;
 
+import dengine.api.DEngineException;
+import dengine.api.RejectedException;
 import dengine.engine.Node;
 import dengine.engine.application.ServiceRelease;
 import dengine.engine.spi.Clock;
@@ -25,7 +27,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -48,6 +49,7 @@ public final class TableServices {
   private static final long LONGEST_NANOS = Duration.ofDays(365).toNanos();
 
   private static final long DRAIN_MILLIS = 1000;
+  private static final long SURVEY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// What a simulation may replace.
   ///
@@ -68,7 +70,27 @@ public final class TableServices {
       RandomGenerator random,
       Duration deadline,
       Set<ServiceRelease.Trait> traits,
-      Tuning tuning) {}
+      Tuning tuning) {
+
+    <S, E> RunnerParts<S, E> partsOf(Definition<S, E> definition, SpaceAccount space) {
+      return new RunnerParts<>(
+          definition,
+          tuning.host().apply(new NodeRunnerHost(node, store)),
+          new ServiceMonitor(definition.types()),
+          new Watchdog(),
+          execution,
+          node.clock(),
+          tuning.capacities(),
+          space);
+    }
+
+    /// Uses the clocks too, because an application may give its random source a fixed seed.
+    long newCaller() {
+      Clock clock = node.clock();
+      long origin = (clock.nanoTime() * 31 + clock.wallMillis()) * 31 + node.incarnation();
+      return new SplittableRandom(origin).nextLong() ^ random.nextLong();
+    }
+  }
 
   private final Node node;
   private final SchemaGuard schemas;
@@ -76,8 +98,15 @@ public final class TableServices {
   private final Map<String, TableService<?, ?>> services = new LinkedHashMap<>();
   private final Map<String, FeedRepair> feeds = new LinkedHashMap<>();
 
-  /// Null if there are no services.
-  private final Execution.@Nullable Worker worker;
+  private final Setup setup;
+  private final ToolRunners tools;
+  private final DataTools data;
+
+  /// Null as long as the node neither runs nor stores a service.
+  private volatile Execution.@Nullable Worker worker;
+
+  /// Owned by the worker.
+  private long nextSurvey = Long.MIN_VALUE;
 
   private volatile boolean closed;
 
@@ -86,47 +115,28 @@ public final class TableServices {
     this.node = setup.node();
     this.schemas = schemas;
     this.release = new OwnRelease(definitions, setup.traits(), node.services()::describeRelease);
-    Execution.Worker rounds =
-        definitions.isEmpty()
-            ? null
-            : setup
-                .execution()
-                .worker("dengine-" + node.id() + "-tables", node.clock(), this::round);
-    this.worker = rounds;
+    this.setup = setup;
     SpaceAccount space = new SpaceAccount();
+    this.tools = new ToolRunners(setup, space, this::wakeWorker);
     for (Definition<?, ?> definition : definitions) {
       services.put(
-          definition.name(), create(definition, setup, space, Objects.requireNonNull(rounds)));
+          definition.name(),
+          new TableService<>(
+              setup.partsOf(definition, space), setup, setup.newCaller(), this::wakeWorker));
     }
     services.forEach((name, it) -> feeds.put(name, new FeedRepair(node, name, it.monitor())));
-  }
-
-  private static <S, E> TableService<S, E> create(
-      Definition<S, E> definition, Setup setup, SpaceAccount space, Execution.Worker rounds) {
-    Clock clock = setup.node().clock();
-    var parts =
-        new RunnerParts<>(
-            definition,
-            setup.tuning().host().apply(new NodeRunnerHost(setup.node(), setup.store())),
-            new ServiceMonitor(definition.types()),
-            new Watchdog(),
-            setup.execution(),
-            clock,
-            setup.tuning().capacities(),
-            space);
-    // With the clocks, because an application may give its random source a fixed seed.
-    long origin = (clock.nanoTime() * 31 + clock.wallMillis()) * 31 + setup.node().incarnation();
-    long caller = new SplittableRandom(origin).nextLong() ^ setup.random().nextLong();
-    return new TableService<>(parts, setup, caller, rounds::wake);
+    this.data = new DataTools(setup, this::submitOwn);
   }
 
   /// Starts the services, which end with the node.
   public void start(GuardedStore store) {
     node.services().listen(this::received);
-    if (worker == null) {
+    node.beforeTermination(this::close);
+    if (services.isEmpty()) {
+      store.whenRowsChange(this::startIfRowsAreStored);
+      startIfRowsAreStored();
       return;
     }
-    node.beforeTermination(this::close);
     store.whenRowsChange(() -> services.values().forEach(TableServices::publishSummary));
     feeds.values().forEach(FeedRepair::start);
     services.values().forEach(TableService::start);
@@ -134,7 +144,47 @@ public final class TableServices {
     var unusedVersions = node.watchMembership(unused -> wake());
     var unusedRepairs = node.watchReplicas(unused -> wake());
     node.services().onTimeOfDay(this::wake);
-    worker.start();
+    startWorker();
+  }
+
+  private void startIfRowsAreStored() {
+    try {
+      if (worker == null && !data.services().isEmpty()) {
+        startWorker();
+      }
+    } catch (StorageException | RejectedException replaced) {
+      // The store is about to get a snapshot, after which this runs again.
+    }
+  }
+
+  /// The monitor orders this with [#close].
+  private synchronized void startWorker() {
+    if (worker == null && !closed) {
+      var rounds =
+          setup.execution().worker("dengine-" + node.id() + "-tables", node.clock(), this::round);
+      worker = rounds;
+      rounds.start();
+    }
+  }
+
+  private void wakeWorker() {
+    Execution.Worker started = worker;
+    if (started != null) {
+      started.wake();
+    }
+  }
+
+  /// What operators can do to the data of any stored service.
+  public DataTools data() {
+    return data;
+  }
+
+  private CompletableFuture<Outcome> submitOwn(String name, Payload payload, Duration deadline) {
+    TableService<?, ?> service = services.get(name);
+    startWorker();
+    return service == null
+        ? tools.submit(name, payload, deadline)
+        : service.submit(payload, deadline);
   }
 
   private static void publishSummary(TableService<?, ?> service) {
@@ -148,7 +198,7 @@ public final class TableServices {
 
   private void wake() {
     services.values().forEach(service -> service.runner().wake());
-    Objects.requireNonNull(worker).wake();
+    wakeWorker();
   }
 
   /// In the order in which they were added.
@@ -164,6 +214,8 @@ public final class TableServices {
           TableService<?, ?> service = services.get(name);
           if (service != null) {
             service.sender().replied(call, reply);
+          } else {
+            tools.senderOf(name).ifPresent(sender -> sender.replied(call, reply));
           }
         }
         case PeerMessage.Rewound(String name) ->
@@ -184,14 +236,17 @@ public final class TableServices {
         };
     TableService<?, ?> service = services.get(name);
     FeedRepair feed = feeds.get(name);
+    long deadline = node.clock().nanoTime() + Math.clamp(submit.timeoutNanos(), 0, LONGEST_NANOS);
     if (feed != null && feed.isWrongPosition(from, submit.payload())) {
       // As if it were applied before the consumers are moved back. A rejection may be retried.
       replyTo.accept(new Reply.Done(new Outcome.Encoded(new byte[0]), 0));
     } else if (service != null) {
-      long deadline = node.clock().nanoTime() + Math.clamp(submit.timeoutNanos(), 0, LONGEST_NANOS);
       service
           .runner()
           .offer(new Request(submit.ticket(), payloadOf(from, submit), deadline, replyTo));
+    } else if (node.isLeading() && Payload.isOfOperator(submit.payload())) {
+      startWorker();
+      tools.offer(name, new Request(submit.ticket(), submit.payload(), deadline, replyTo));
     } else if (node.isLeading()) {
       String why =
           "the leader, node %d, does not run the service \"%s\"; deploy it on all nodes"
@@ -205,7 +260,9 @@ public final class TableServices {
   /// Release 0.5.0 passes on unsigned bytes without a mark. A command ends with its JSON.
   private byte[] payloadOf(int from, PeerMessage.Submit submit) {
     boolean isUnmarked =
-        NodeRunnerHost.runsFirstRelease(node, from) && !Payload.isIntervention(submit.payload());
+        NodeRunnerHost.runsFirstRelease(node, from)
+            && !Payload.isOfOperator(submit.payload())
+            && !Payload.isIntervention(submit.payload());
     return isUnmarked ? ServiceTypes.asUnsigned(submit.payload()) : submit.payload();
   }
 
@@ -231,7 +288,28 @@ public final class TableServices {
           });
       next = closed ? next : Math.min(next, service.round(now));
     }
-    return next;
+    if (now >= nextSurvey) {
+      nextSurvey = now + SURVEY_NANOS;
+      survey(now);
+    }
+    return closed ? next : Math.min(Math.min(next, nextSurvey), tools.round(now));
+  }
+
+  /// Looks after the stored services that this node does not run.
+  private void survey(long now) {
+    try {
+      if (!closed && node.hasCaughtUp() && node.hasRegainedState()) {
+        schemas.updateRetired(data::schemaOf);
+        for (String name : node.isLeading() ? data.services() : List.<String>of()) {
+          if (!services.containsKey(name) && data.schemaOf(name).hasUnfinishedDrop()) {
+            tools.continueDrop(name, now);
+          }
+        }
+      }
+    } catch (StorageException | DEngineException | UncheckedIOException unavailable) {
+      // The store is being replaced or closed, or has failed, which its other readers report.
+      LOG.log(System.Logger.Level.DEBUG, "event=services-not-surveyed", unavailable);
+    }
   }
 
   /// @param then runs if the node has caught up, and its release may serve
@@ -268,11 +346,17 @@ public final class TableServices {
       LOG.log(System.Logger.Level.DEBUG, "event=commands-not-drained", unfinished);
     }
     services.values().forEach(service -> checkSchema(service, () -> {}));
+    if (worker != null) {
+      survey(node.clock().nanoTime());
+    }
   }
 
   private void close() {
-    closed = true;
-    Objects.requireNonNull(worker).close();
+    synchronized (this) {
+      closed = true;
+    }
+    Optional.ofNullable(worker).ifPresent(Execution.Worker::close);
+    tools.close();
     services.values().forEach(TableService::close);
   }
 }

@@ -162,6 +162,12 @@ public final class ServiceRelease {
     return found == features.length;
   }
 
+  /// Whether a service has too many features to list them, and has a single hash instead.
+  public boolean isAbridged(String service) {
+    int[] own = services.get(service);
+    return own != null && own.length == 1;
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof ServiceRelease release && Arrays.equals(encoded, release.encoded);

@@ -2,6 +2,7 @@ package dengine.engine.application;
 
 import dengine.raft.Message;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -68,6 +69,10 @@ public interface ServiceSupport {
 
   /// Whether the release of a running member has a feature, or is not known yet.
   boolean anyMemberMayHave(String service, int feature);
+
+  /// The known releases of the members, by their ids. For a member that is down, it is the last one
+  /// that this node has heard of.
+  Map<Integer, ServiceRelease> memberReleases();
 
   /// What operators should know about the members' releases; empty unless this node leads.
   List<String> releaseWarnings();

@@ -8,6 +8,7 @@ import dengine.engine.quota.DataQuota;
 import dengine.raft.Membership;
 import dengine.raft.Message;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -115,5 +116,10 @@ public final class NodeServices implements ServiceSupport {
   @Override
   public boolean anyMemberMayHave(String service, int feature) {
     return loop.replicas().rollout().anyMemberMayHave(service, feature);
+  }
+
+  @Override
+  public Map<Integer, ServiceRelease> memberReleases() {
+    return loop.replicas().rollout().known();
   }
 }

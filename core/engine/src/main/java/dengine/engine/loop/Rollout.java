@@ -8,7 +8,9 @@ import dengine.engine.replica.PeerReports;
 import dengine.engine.replica.ReleaseReport;
 import dengine.raft.Raft;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +51,7 @@ final class Rollout {
   private volatile @Nullable ServiceRelease described;
   private volatile List<Integer> settledPeers = List.of();
   private volatile Optional<List<ServiceRelease>> running = Optional.empty();
+  private volatile Map<Integer, ServiceRelease> known = Map.of();
   private volatile List<String> warnings = List.of();
 
   Rollout(int self, Raft raft, PeerReports reports) {
@@ -75,6 +78,11 @@ final class Rollout {
   /// See [dengine.engine.application.ServiceSupport#anyMemberMayHave]. Any thread.
   boolean anyMemberMayHave(String service, int feature) {
     return running.map(all -> all.stream().anyMatch(it -> it.has(service, feature))).orElse(true);
+  }
+
+  /// The releases of the members, except those that are starting. Any thread.
+  Map<Integer, ServiceRelease> known() {
+    return known;
   }
 
   /// Whether a peer should not lead yet in spite of its priority, because it waits for an index.
@@ -173,6 +181,9 @@ final class Rollout {
                 || voters.stream()
                     .anyMatch(id -> releases.isNewer(id) || releases.awaitsDescription(id)));
     running = releases.running(raft.membership().members());
+    Map<Integer, ServiceRelease> settled = new TreeMap<>(releases.all());
+    settled.keySet().removeIf(id -> id != self && releases.isStarting(id));
+    known = settled;
     List<Integer> due = releases.dueToLead(voters);
     dueSince = due.isEmpty() ? Long.MAX_VALUE : Math.min(dueSince, now);
     if (lacksIndex(self) && now - STAND_IN_NANOS < dueSince) {

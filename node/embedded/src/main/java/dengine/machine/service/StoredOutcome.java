@@ -15,6 +15,9 @@ public final class StoredOutcome {
   /// Release 0.5.0 would take this for a failure.
   private static final byte DUPLICATE = 5;
 
+  /// An erased result, which release 0.5.0 never meets.
+  private static final byte FORGOTTEN = 6;
+
   private StoredOutcome() {}
 
   public static byte[] encode(Outcome outcome) {
@@ -27,6 +30,7 @@ public final class StoredOutcome {
       case Outcome.Failed failed ->
           bytes(FAILED, failed.message().getBytes(StandardCharsets.UTF_8));
       case Outcome.KeyReused() -> bytes(KEY_REUSED, new byte[0]);
+      case Outcome.Forgotten() -> bytes(FORGOTTEN, new byte[0]);
       default -> throw new IllegalArgumentException("never stored: " + outcome);
     };
   }
@@ -41,6 +45,7 @@ public final class StoredOutcome {
       case ENCODED -> new Outcome.Encoded(content);
       case REJECTED -> new Outcome.Rejected(new String(content, StandardCharsets.UTF_8));
       case DUPLICATE -> Outcome.Rejected.byIndex(new String(content, StandardCharsets.UTF_8));
+      case FORGOTTEN -> new Outcome.Forgotten();
       case KEY_REUSED -> new Outcome.KeyReused();
       default -> new Outcome.Failed(new String(content, StandardCharsets.UTF_8), null);
     };

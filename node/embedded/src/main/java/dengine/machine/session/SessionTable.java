@@ -111,7 +111,9 @@ public final class SessionTable {
     }
     if (session == null) {
       session = new Session(evictedUpTo);
-      freeCapacity();
+      if (sessions.size() >= maxSessions) {
+        evictOldest();
+      }
       sessions.put(command.caller(), session);
     }
     session.lastUsed = index;
@@ -147,12 +149,12 @@ public final class SessionTable {
     return all;
   }
 
-  private void freeCapacity() {
-    if (sessions.size() >= maxSessions) {
-      long evicted = recency.removeFirst();
-      evictedUpTo = Objects.requireNonNull(sessions.remove(evicted)).lastUsed;
-      onEviction.accept(evicted);
-    }
+  /// Forgets the session that was used least recently. There must be one.
+  public void evictOldest() {
+    long evicted = recency.removeFirst();
+    evictedUpTo = Objects.requireNonNull(sessions.remove(evicted)).lastUsed;
+    newest = null;
+    onEviction.accept(evicted);
   }
 
   public int size() {

@@ -124,7 +124,7 @@ final class Admission {
   private static Rank rankOf(HandlerCall.Source source, Demand demand, boolean addsNeededEvents) {
     CallRows.Counts rows = demand.rows;
     boolean removes = rows.removed() > 0 || demand.timers < 0;
-    boolean isFromOutside = source instanceof HandlerCall.OfCommand && consumerOf(source) == null;
+    boolean isFromOutside = source instanceof HandlerCall.OfRequest && consumerOf(source) == null;
     if (rows.added() > rows.removed()) {
       boolean mayTakeJob = rows.changed() > 0 && demand.timers > 0;
       return removes ? Rank.CHANGING : isFromOutside && !mayTakeJob ? Rank.ORDINARY : Rank.ADDING;

@@ -11,15 +11,15 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Builds and deletes indexes in short steps, whose cursors are stored with their writes. Owned by
-/// the runner.
+/// Builds and deletes indexes in short steps, whose cursors are stored with their writes, and paces
+/// the [Drops]. Owned by the runner.
 ///
 /// Each batch takes one step along. Most of its cost arises when the nodes apply it, so while there
 /// are calls, a step is sized by their writes as well as by their time.
 final class BackgroundWork {
   private static final int MIN_ROWS = 16;
-  private static final int MAX_READ_BYTES = 1 << 20;
-  private static final int MAX_WRITTEN_BYTES = 128 << 10;
+  static final int MAX_READ_BYTES = 1 << 20;
+  static final int MAX_WRITTEN_BYTES = 128 << 10;
 
   /// The calls' time that earns a step one more row.
   private static final long NANOS_PER_ROW = 50_000;
@@ -29,15 +29,17 @@ final class BackgroundWork {
 
   private final PendingRows rows;
   private final CatalogRows indexes;
+  private final Drops drops;
   private final SpaceAccount.Share space;
   private OptionalLong lastCall = OptionalLong.empty();
 
   /// The calls' time since the last step.
   private long callNanos;
 
-  BackgroundWork(PendingRows rows, CatalogRows indexes, SpaceAccount.Share space) {
+  BackgroundWork(PendingRows rows, CatalogRows indexes, Drops drops, SpaceAccount.Share space) {
     this.rows = rows;
     this.indexes = indexes;
+    this.drops = drops;
     this.space = space;
   }
 
@@ -55,12 +57,14 @@ final class BackgroundWork {
     boolean isIdle = lastCall.isEmpty() || now - lastCall.getAsLong() >= IDLE_NANOS;
     long earned = Math.max(rows.open.writes.size() / 2, callNanos / NANOS_PER_ROW);
     callNanos = 0;
-    if (index == null || (hasBatchInFlight && rows.open.isEmpty())) {
+    if ((index == null && !drops.hasWork()) || (hasBatchInFlight && rows.open.isEmpty())) {
       return;
     }
     int least = isIdle && rows.open.calls == 0 ? maxRows : Math.min(MIN_ROWS, maxRows);
     int count = Math.clamp(earned, least, maxRows);
-    if (index.phase() instanceof StoredIndex.Building building) {
+    if (index == null) {
+      drops.step(count);
+    } else if (index.phase() instanceof StoredIndex.Building building) {
       build(index, building, count);
     } else {
       delete(index, (StoredIndex.Dropping) index.phase(), count);
@@ -78,7 +82,7 @@ final class BackgroundWork {
         building = index;
       }
     }
-    return building;
+    return drops.hasWork() ? null : building;
   }
 
   private void build(StoredIndex index, StoredIndex.Building phase, int count) {

@@ -179,7 +179,7 @@ final class CallerRows {
   void add(Ticket ticket, Outcome outcome, long appliedIndex) {
     index = Math.max(index, Math.clamp(ticket.since(), appliedIndex, appliedIndex + MAX_LEAD) + 1);
     var unused = sessions.admit(ticket, index);
-    if (!(outcome instanceof Outcome.Encoded)) {
+    if (!(outcome instanceof Outcome.Encoded || outcome instanceof Outcome.Forgotten)) {
       sessions.setDeclined(ticket.caller(), ticket.number());
     }
     Update update = updates.computeIfAbsent(ticket.caller(), caller -> new Update());
@@ -226,18 +226,41 @@ final class CallerRows {
             && resultBytes > maxResultBytes
             && withResults.getFirst().order != order;
         dropped++) {
-      Slot oldest = withResults.getFirst();
-      dropResults(oldest);
-      List<Slot> own = Objects.requireNonNull(slots.get(oldest.caller));
-      if (own.getLast().equals(oldest)) {
-        write(oldest, Map.of());
-      } else {
-        own.remove(oldest);
-        rows.delete(oldest.key());
-      }
+      dropOldestResults();
     }
     header.evictedUpTo = sessions.evictedUpTo();
     header.callers = sessions.size();
+  }
+
+  private void dropOldestResults() {
+    Slot oldest = withResults.getFirst();
+    dropResults(oldest);
+    List<Slot> own = Objects.requireNonNull(slots.get(oldest.caller));
+    if (own.getLast().equals(oldest)) {
+      write(oldest, Map.of());
+    } else {
+      own.remove(oldest);
+      rows.delete(oldest.key());
+    }
+  }
+
+  /// Drops some results of the batches up to one, and returns whether none of them is left.
+  boolean dropResultsUpTo(long order, int maxRows) {
+    for (int done = 0; !withResults.isEmpty() && withResults.getFirst().order <= order; done++) {
+      if (done == maxRows || rows.open.isFull()) {
+        return false;
+      }
+      dropOldestResults();
+    }
+    return true;
+  }
+
+  /// Forgets some callers, and returns whether none is left. Their retries count as expired.
+  boolean evictAll(int maxCallers) {
+    for (int done = 0; done < maxCallers && sessions.size() > 0; done++) {
+      sessions.evictOldest();
+    }
+    return sessions.size() == 0;
   }
 
   /// Deletes the rows whose results a caller has confirmed. Returns one of them, or a new row.

@@ -14,6 +14,7 @@ import dengine.tables.state.Keys;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps the catalog of a service's indexes, and carries out the nodes' requests about them. Owned
@@ -26,12 +27,15 @@ final class CatalogRows {
   private final long epoch;
   private IndexCatalog catalog;
 
-  /// Records that this release writes the rows from now on.
   CatalogRows(PendingRows rows, IndexGate gate, long epoch) {
     this.rows = rows;
     this.gate = gate;
     this.epoch = epoch;
     this.catalog = IndexCatalog.decode(rows.layer.get(Keys.of(Keys.CATALOG)));
+  }
+
+  /// Records that this release writes the rows from now on.
+  void becomeWriter() {
     for (StoredIndex index : catalog.indexes()) {
       StoredIndex.Writer own = writerOf(index.spec(), index.writer().hasForeignRows());
       if (own.code() != index.writer().code()) {
@@ -114,6 +118,13 @@ final class CatalogRows {
           find(id).ifPresent(it -> update(it.with(new StoredIndex.Dropping(NOTHING, 0))));
     }
     return Optional.empty();
+  }
+
+  /// Starts to delete the indexes of some tables.
+  void dropAll(Predicate<String> tables) {
+    catalog.indexes().stream()
+        .filter(index -> tables.test(index.spec().table()))
+        .forEach(index -> update(index.with(new StoredIndex.Dropping(NOTHING, 0))));
   }
 
   private Optional<StoredIndex> find(int id) {

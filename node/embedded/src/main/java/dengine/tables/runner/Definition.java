@@ -20,6 +20,9 @@ public record Definition<S, E>(
     ReleaseCheck check,
     Duration timeLimit) {
 
+  /// The state of a service without classes.
+  public record NoTables() {}
+
   /// Checks a service.
   ///
   /// @throws IllegalArgumentException if the service has plain fields, or an unsupported type
@@ -37,6 +40,16 @@ public record Definition<S, E>(
     var check = new ReleaseCheck(parts.name, state.type(), messages);
     watchHandlers(types.parts, types.outsideWrites);
     return new Definition<>(types, state, messages, check, tables.timeLimit());
+  }
+
+  /// Stands in for a stored service whose classes this node lacks.
+  public static Definition<?, ?> withoutClasses(String name) {
+    return of(Service.transactional(name, NoTables.class));
+  }
+
+  /// False if it [only stands in][#withoutClasses] for a service.
+  public boolean hasClasses() {
+    return state.type().type() != NoTables.class;
   }
 
   private static <S, E, X> void watchHandlers(ServiceParts<S, E, X> parts, OutsideWrites writes) {

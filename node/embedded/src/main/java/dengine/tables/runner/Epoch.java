@@ -10,6 +10,7 @@ import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceTypes;
 import dengine.machine.service.Timer;
+import dengine.tables.edit.RowEditor;
 import dengine.tables.guard.Overrun;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.state.CallIndexes;
@@ -17,6 +18,7 @@ import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexGate;
 import dengine.tables.state.Keys;
 import dengine.tables.state.Layer;
+import dengine.tables.stored.StoredTables;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,9 +71,10 @@ final class Epoch<S, E> {
   private final Admission admission;
   private final LeadingRelease release;
   private final CatalogRows indexes;
+  private final Drops drops;
 
-  /// Why this release runs no commands; null if it does.
-  final @Nullable String obstacle;
+  /// Null until an edit needs it, and after a drop.
+  private @Nullable RowEditor editor;
 
   /// The last value of `Context.index`. A batch has at most [Batch#MAX_CALLS] and an entry of its
   /// own, so the values of earlier epochs are all lower than this one's first.
@@ -106,11 +109,14 @@ final class Epoch<S, E> {
     this.timers = new TimerRows(rows, header);
     this.keys = new IdempotencyRows(rows, header);
     this.release = LeadingRelease.register(service, rows);
-    this.obstacle = release.obstacle();
     this.indexes = new CatalogRows(rows, parts.indexes(), id);
+    this.drops = new Drops(parts, rows, header, indexes, callers);
+    if (service.hasClasses()) {
+      indexes.becomeWriter();
+    }
     // Last, because nothing closes the share if the constructor fails.
     this.space = parts.space().open(parts.host(), parts.capacities().feedBytes());
-    this.background = new BackgroundWork(rows, indexes, space);
+    this.background = new BackgroundWork(rows, indexes, drops, space);
     this.feed = new FeedRows(rows, header, space, EventIds.newOrigin(parts, id));
     this.admission = new Admission(space, header, feed, monitor, rows);
     monitor.isJammed = feed.exceeds(FeedRows.JAMMED);
@@ -120,7 +126,9 @@ final class Epoch<S, E> {
   void begin(long wallMillis, long now) {
     setTimeOfDay(wallMillis);
     appliedIndex = parts.host().appliedIndex();
-    keys.dropExpired(clock.atLeast(now));
+    if (!drops.coversService()) {
+      keys.dropExpired(clock.atLeast(now));
+    }
     if (space.mustGiveWay() && now - clock.proposedAt() >= MIN_EVENT_NANOS) {
       rows.open.isNeeded |= feed.hasUnneededRow();
     }
@@ -138,15 +146,66 @@ final class Epoch<S, E> {
     }
   }
 
+  /// Whether this release has waited for a drop, and has to take over again to run commands.
+  boolean isOutdated() {
+    return release.awaitsDrop() && !drops.hasWork();
+  }
+
+  /// Why a request cannot run now; null if it can.
+  Reply.@Nullable Rejected refusalOf(Payload payload) {
+    Reply.Reason reason = release.awaitsDrop() ? Reply.Reason.NOT_READY : Reply.Reason.INVALID;
+    if (drops.coversService() && !(payload instanceof Payload.OfDrop)) {
+      return new Reply.Rejected(reason, "an operator has dropped the service");
+    }
+    return switch (payload) {
+      case Payload.OfIndex(IndexRequest.Build build) when drops.covers(build.spec().table()) ->
+          new Reply.Rejected(Reply.Reason.NOT_READY, "its table is being dropped");
+      case Payload.OfPurge(PurgeStep step)
+          when step.phase() == PurgeStep.Phase.CONSUMERS && feed.consumed() < step.lastEvent() ->
+          new Reply.Rejected(Reply.Reason.NOT_READY, "a consumer is behind");
+      default ->
+          release.obstacle() != null && usesClasses(payload)
+              ? new Reply.Rejected(reason, "on the leader, " + release.obstacle())
+              : null;
+    };
+  }
+
+  private boolean usesClasses(Payload payload) {
+    return payload instanceof Payload.Call
+        || (payload instanceof Payload.OfRows && service.hasClasses());
+  }
+
+  /// What to run for a request that [#respondsWithoutHandler] has left.
+  HandlerCall.Source sourceOf(Request request, Payload payload) {
+    if (!(payload instanceof Payload.OfRows edit)) {
+      return new HandlerCall.OfCommand(request, (Payload.Call) payload);
+    }
+    if (editor == null) {
+      editor =
+          new RowEditor(
+              StoredTables.read(rows.layer),
+              service.state().type(),
+              release.lacksParts(),
+              space::room);
+    }
+    return new HandlerCall.OfEdit(request, edit.request(), editor);
+  }
+
   /// Responds to a request that needs no handler, and returns whether it is one.
   boolean respondsWithoutHandler(Request request, Payload payload, long now) {
-    Outcome outcome = callers.earlierOutcome(request.ticket());
+    // These may run twice. Recording them would add to what they remove.
+    boolean mayRepeat =
+        payload instanceof Payload.OfPurge
+            || (payload instanceof Payload.OfDrop drop && drop.request().getWholeService());
+    Outcome outcome = mayRepeat ? null : callers.earlierOutcome(request.ticket());
     if (outcome == null) {
       outcome = withoutHandler(payload, now);
       if (outcome == null) {
         return false;
       }
-      callers.add(request.ticket(), outcome, appliedIndex);
+      if (!mayRepeat && !drops.coversService()) {
+        callers.add(request.ticket(), outcome, appliedIndex);
+      }
     }
     rows.open.calls++;
     rows.open.responses.add(new Batch.Response(request, outcome));
@@ -163,12 +222,20 @@ final class Epoch<S, E> {
         header.isPaused = pauses;
         return new Outcome.Encoded(String.valueOf(changes).getBytes(StandardCharsets.UTF_8));
       }
+      case Payload.OfRows unused -> {
+        return null;
+      }
+      case Payload.OfDrop drop -> {
+        editor = null;
+        return outcomeOf(drops.start(drop.request()));
+      }
+      case Payload.OfPurge(PurgeStep step) -> {
+        int maxRows = parts.capacities().stepRows();
+        return new Outcome.Encoded(step.run(callers, keys, feed, id + sequence, maxRows).encode());
+      }
       case Payload.OfConsumer(ServiceEntry entry) -> feed.apply(entry);
       case Payload.OfIndex(IndexRequest request) -> {
-        Optional<String> refusal = indexes.apply(request, space);
-        if (refusal.isPresent()) {
-          return new Outcome.Rejected(refusal.get());
-        }
+        return outcomeOf(indexes.apply(request, space));
       }
       case Payload.OfTimer(String timerId, boolean retries) -> {
         TimerRows.Stored failed = timers.find(timerId);
@@ -180,6 +247,10 @@ final class Epoch<S, E> {
       }
     }
     return new Outcome.Encoded(new byte[0]);
+  }
+
+  private static Outcome outcomeOf(Optional<String> refusal) {
+    return refusal.<Outcome>map(Outcome.Rejected::new).orElse(new Outcome.Encoded(new byte[0]));
   }
 
   private void replaceTimer(String timerId, TimerRows.@Nullable Stored next) {
@@ -219,7 +290,7 @@ final class Epoch<S, E> {
 
   /// Behind a stuck consumer, a timer that renews itself could otherwise fill the store.
   private boolean timersWait() {
-    return header.isPaused || obstacle != null || feed.exceeds(FeedRows.JAMMED);
+    return header.isPaused || release.obstacle() != null || feed.exceeds(FeedRows.JAMMED);
   }
 
   /// Milliseconds until a timer may be due; [Long#MAX_VALUE] if none will.
@@ -257,7 +328,10 @@ final class Epoch<S, E> {
     // A refusal needs no batch, but only a batch drops the results that may be taking the space.
     rows.open.isNeeded |= ending instanceof Refused && callers.exceeds(space.keptResultBytes());
     switch (call.source) {
-      case HandlerCall.OfCommand command -> {
+      case HandlerCall.OfEdit edit when edit.changes().getDryRun() && ending instanceof Applied ->
+          rows.open.responses.add(
+              new Batch.Response(edit.request(), new Outcome.Encoded(call.result)));
+      case HandlerCall.OfRequest command -> {
         switch (ending) {
           case Applied() -> respond(command.request(), new Outcome.Encoded(call.result));
           case Thrown(Throwable cause) -> respond(command.request(), failed(call, cause));
@@ -299,7 +373,7 @@ final class Epoch<S, E> {
       return new Refused(new Reply.Rejected(Reply.Reason.INVALID, why));
     }
     try {
-      return takeEffect(call, now);
+      return call.isVoid ? new Applied() : takeEffect(call, now);
     } catch (TooLargeException tooLarge) {
       return new Thrown(tooLarge);
     }
@@ -358,6 +432,9 @@ final class Epoch<S, E> {
     }
     writes.writes().forEach(rows::add);
     timerChanges.commit();
+    if (!service.hasClasses()) {
+      indexes.becomeWriter(); // so that the application checks how it reads these rows
+    }
     indexes.written(call.rows);
     events.forEach(feed::add);
     return new Applied();

@@ -6,11 +6,14 @@ import dengine.machine.service.FeedEvent;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.session.SizedBytes;
 import dengine.tables.schema.Fields;
+import dengine.tables.state.CallRows;
 import dengine.tables.state.Keys;
 import dengine.tables.state.RowReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 
 /// Stores a service's recent events, and moves its consumers. Owned by the runner.
 ///
@@ -132,7 +135,13 @@ public final class FeedRows {
     return header.feedBytes + addedBytes > times * maxBytes && consumed() < header.lastEvent;
   }
 
-  private long consumed() {
+  /// The last event of the batches before the open one.
+  long last() {
+    return lastSealed;
+  }
+
+  /// The last event that no consumer needs.
+  long consumed() {
     return header.consumers.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
   }
 
@@ -185,6 +194,32 @@ public final class FeedRows {
     }
   }
 
+  /// Drops some of the events up to one that no consumer needs, and returns whether none is left.
+  boolean dropConsumedUpTo(long event, int maxRows) {
+    long last = Math.min(Math.min(event, lastSealed), consumed());
+    long until = header.feedBytes - CallRows.MAX_BYTES;
+    for (int i = 0; header.firstEvent <= last && i < maxRows && header.feedBytes > until; i++) {
+      Write row =
+          Objects.requireNonNull(rows.layer.first(Keys.of(Keys.EVENTS, header.firstEvent), END));
+      byte[] value = Objects.requireNonNull(row.value);
+      if (lastOf(row.key) <= last) {
+        dropRow(row.key, value);
+      } else {
+        int cut = (int) bytesOf(decode(value).subList(0, (int) (last + 1 - header.firstEvent)));
+        rows.put(row.key, Arrays.copyOfRange(value, cut, value.length));
+        header.firstEvent = last + 1;
+        header.feedBytes -= cut;
+      }
+    }
+    return header.firstEvent > last;
+  }
+
+  private void dropRow(byte[] key, byte[] value) {
+    rows.delete(key);
+    header.firstEvent = lastOf(key) + 1;
+    header.feedBytes -= value.length + OVERHEAD_BYTES;
+  }
+
   /// Writes the events of the open batch, and drops old ones.
   ///
   /// @return whether there are more to drop
@@ -204,9 +239,7 @@ public final class FeedRows {
           Keys.of(Keys.EVENTS, header.firstEvent),
           Keys.of(Keys.EVENTS, Math.min(consumed, droppable) + 1),
           (key, value) -> {
-            rows.delete(key);
-            header.firstEvent = lastOf(key) + 1;
-            header.feedBytes -= value.length + OVERHEAD_BYTES;
+            dropRow(key, value);
             return ++dropped[0] < MAX_DROPPED_ROWS && header.feedBytes > kept;
           });
     }

@@ -5,6 +5,8 @@ import dengine.json.MessageJson;
 import dengine.json.RequestName;
 import dengine.machine.service.CallContext;
 import dengine.machine.service.ServiceTypes;
+import dengine.proto.v1.ChangeRowsRequest;
+import dengine.tables.edit.RowEditor;
 import dengine.tables.guard.Overrun;
 import dengine.tables.guard.Watchdog;
 import dengine.tables.schema.KeyFormat;
@@ -12,34 +14,47 @@ import dengine.tables.state.CallIndexes;
 import dengine.tables.state.CallRows;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One run of a command's or a timer's handler. Everything that may run the application's code
-/// happens in [#run], including the decoding of the request and the encoding of the result.
+/// One run of a command's or a timer's handler, or of an operator's edit. Everything that may run
+/// the application's code happens in [#run], including the decoding of the request and the encoding
+/// of the result.
 final class HandlerCall<S, E> implements Watchdog.Call {
+
+  /// A service's time limit is meant for its handlers, and an edit may have a thousand rows.
+  private static final long MIN_EDIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /// What a handler runs for.
   sealed interface Source {
-    byte[] json();
-
     /// The name of its record.
-    default String name() {
-      return RequestName.of(json());
+    String name();
+  }
+
+  /// A source that waits for a reply.
+  sealed interface OfRequest extends Source {
+    Request request();
+  }
+
+  record OfCommand(Request request, Payload.Call call) implements OfRequest {
+    @Override
+    public String name() {
+      return RequestName.of(call.json());
     }
   }
 
-  record OfCommand(Request request, Payload.Call call) implements Source {
+  record OfEdit(Request request, ChangeRowsRequest changes, RowEditor editor) implements OfRequest {
     @Override
-    public byte[] json() {
-      return call.json();
+    public String name() {
+      return "change-rows";
     }
   }
 
   record OfTimer(TimerRows.Stored stored) implements Source {
     @Override
-    public byte[] json() {
-      return stored.timer().json();
+    public String name() {
+      return RequestName.of(stored.timer().json());
     }
   }
 
@@ -57,6 +72,9 @@ final class HandlerCall<S, E> implements Watchdog.Call {
 
   /// The result of a command that has succeeded.
   byte[] result = {};
+
+  /// Whether an edit has a result, but must have no effect.
+  boolean isVoid;
 
   HandlerCall(
       Definition<S, E> service,
@@ -78,8 +96,9 @@ final class HandlerCall<S, E> implements Watchdog.Call {
   void run() {
     context.setStoredForm(this::storedForm);
     switch (source) {
-      case OfCommand command -> runCommand(command.json());
-      case OfTimer timer -> runTimer(timer.json());
+      case OfCommand command -> runCommand(command.call.json());
+      case OfEdit edit -> runEdit(edit);
+      case OfTimer timer -> runTimer(timer.stored.timer().json());
     }
     rows.requireNothingLost();
     for (CallContext.Change change : context.changes()) {
@@ -103,6 +122,12 @@ final class HandlerCall<S, E> implements Watchdog.Call {
     }
     var handler = Objects.requireNonNull(types.parts.commands.get(parsed.getClass()));
     result = types.encodeResult(parsed, handler.apply(state(), parsed, context));
+  }
+
+  private void runEdit(OfEdit source) {
+    var response = source.editor.edit(source.changes, indexes);
+    result = response.toByteArray();
+    isVoid = response.hasFault() || source.changes.getDryRun();
   }
 
   private void runTimer(byte[] json) {
@@ -136,7 +161,7 @@ final class HandlerCall<S, E> implements Watchdog.Call {
 
   @Override
   public long limitNanos() {
-    return service.timeLimit().toNanos();
+    return Math.max(service.timeLimit().toNanos(), source instanceof OfEdit ? MIN_EDIT_NANOS : 0);
   }
 
   @Override

@@ -108,6 +108,18 @@ public final class Header {
         });
   }
 
+  /// The service is being dropped. If its name is used again, events continue with the next number.
+  void clear() {
+    firstEvent = lastEvent + 1;
+    feedBytes = 0;
+    timers = 0;
+    timerBytes = 0;
+    failedTimers = 0;
+    keyBytes = 0;
+    isPaused = false;
+    consumers.clear();
+  }
+
   /// Checks what no sequence of calls can violate, before a batch stores it.
   ///
   /// @throws IllegalStateException if the runner has a bug

@@ -8,9 +8,11 @@ import dengine.tables.schema.Fields;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.Keys;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -27,12 +29,31 @@ public final class IdempotencyRows {
   private static final int MAX_DROPPED = 1000;
 
   private static final byte[] NOTHING = {};
+  private static final byte[] NULL = "null".getBytes(StandardCharsets.UTF_8);
   private static final byte[] FIRST = Keys.of(Keys.KEY_EXPIRY);
 
   /// What a command with a key has done.
   ///
   /// @param sent see [SentFingerprint]
   record Stored(long fingerprint, Outcome outcome, byte[] sent) {
+
+    byte[] encode() {
+      byte[] rest = Keys.concat(StoredOutcome.encode(outcome), sent);
+      return ByteBuffer.allocate(Long.BYTES + rest.length).putLong(fingerprint).put(rest).array();
+    }
+
+    /// Keeps only whether the command has taken effect.
+    Stored erased() {
+      Outcome left =
+          switch (outcome) {
+            case Outcome.Encoded(byte[] json) when json.length > 0 && !Arrays.equals(json, NULL) ->
+                new Outcome.Forgotten();
+            case Outcome.Rejected rejected when rejected.uniqueIndex() == null ->
+                new Outcome.Rejected("rejected; the reason has been erased");
+            default -> outcome;
+          };
+      return new Stored(fingerprint, left, sent);
+    }
 
     boolean wasSentAs(byte[] json) {
       return Arrays.equals(sent, SentFingerprint.of(json));
@@ -89,15 +110,42 @@ public final class IdempotencyRows {
     }
     long expiry = clusterTime + RETENTION.toMillis();
     earliest = Math.min(earliest, expiry);
-    byte[] stored = Keys.concat(StoredOutcome.encode(outcome), SentFingerprint.of(call.json()));
-    ByteBuffer value = ByteBuffer.allocate(Long.BYTES + stored.length);
+    var stored = new Stored(call.fingerprint(), outcome, SentFingerprint.of(call.json()));
     return List.of(
-        new Write(row(call.key()), value.putLong(call.fingerprint()).put(stored).array()),
+        new Write(row(call.key()), stored.encode()),
         new Write(Keys.concat(Keys.of(Keys.KEY_EXPIRY, expiry), call.key()), NOTHING));
   }
 
   static long growth(List<Write> writes) {
     return writes.stream().mapToLong(it -> CallRows.growth(it.key, null, it.value)).sum();
+  }
+
+  private static byte[] rowExpiringWith(Write expiry) {
+    return row(Arrays.copyOfRange(expiry.key, 1 + Long.BYTES, expiry.key.length));
+  }
+
+  /// The position after all present keys, in the order of expiry.
+  byte[] end() {
+    Write last = rows.layer.next(FIRST, Keys.endOf(FIRST), true, false);
+    return last == null ? FIRST : Keys.after(last.key);
+  }
+
+  /// Drops the results of some keys, and returns where to continue. The keys stay in use.
+  Optional<byte[]> dropResults(byte[] from, byte[] to, int maxRows) {
+    Write next = rows.layer.next(from, to, false, false);
+    long read = 0;
+    for (int done = 0; next != null && done < maxRows && read < CallRows.MAX_BYTES; done++) {
+      byte[] key = rowExpiringWith(next);
+      byte[] old = Objects.requireNonNull(rows.layer.get(key));
+      byte[] value = decode(old).erased().encode();
+      if (!Arrays.equals(old, value)) {
+        header.keyBytes += CallRows.growth(key, old, value);
+        rows.put(key, value);
+      }
+      read += old.length;
+      next = rows.layer.next(Keys.after(next.key), to, false, false);
+    }
+    return Optional.ofNullable(next).map(row -> row.key);
   }
 
   /// Deletes some of the keys that have expired.
@@ -108,7 +156,7 @@ public final class IdempotencyRows {
       Write first = rows.layer.first(FIRST, Keys.endOf(FIRST));
       earliest = first == null ? Long.MAX_VALUE : ByteBuffer.wrap(first.key).getLong(1);
       if (first != null && earliest <= clusterTime) {
-        byte[] key = row(Arrays.copyOfRange(first.key, 1 + Long.BYTES, first.key.length));
+        byte[] key = rowExpiringWith(first);
         header.keyBytes +=
             CallRows.growth(key, rows.layer.get(key), null)
                 + CallRows.growth(first.key, NOTHING, null);

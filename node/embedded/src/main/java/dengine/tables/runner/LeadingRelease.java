@@ -12,14 +12,23 @@ import org.jspecify.annotations.Nullable;
 /// What a release learns from the stored schema when it takes over.
 ///
 /// @param obstacle why it runs no commands; null if it does
+/// @param awaitsDrop whether the obstacle ends with a drop that is in progress
 /// @param lacksParts whether rows may have components that it does not know
-record LeadingRelease(@Nullable String obstacle, boolean lacksParts, LaterComponents later) {
+record LeadingRelease(
+    @Nullable String obstacle, boolean awaitsDrop, boolean lacksParts, LaterComponents later) {
 
   /// Compares a release with the schema. Unless there is an obstacle, it adds the release's types.
   static LeadingRelease register(Definition<?, ?> service, PendingRows rows) {
     Schema stored = Schema.decode(rows.layer.get(Keys.of(Keys.SCHEMA)));
+    if (stored.isDropped() && service.hasClasses()) {
+      stored = Schema.EMPTY;
+      store(Keys.of(Keys.SCHEMA), stored, rows);
+    }
     Compatibility compatibility = service.compatibility(stored);
     ReleaseHistory history = service.check().history(rows.layer);
+    if (!service.hasClasses()) {
+      return new LeadingRelease("the service does not run", false, true, history.laterComponents());
+    }
     Optional<String> obstacle =
         compatibility
             .obstacleToCommands()
@@ -33,7 +42,10 @@ record LeadingRelease(@Nullable String obstacle, boolean lacksParts, LaterCompon
       history.extended().ifPresent(longer -> store(Keys.history(), longer, rows));
     }
     return new LeadingRelease(
-        obstacle.orElse(null), compatibility.lacksAnything(), history.laterComponents());
+        obstacle.orElse(null),
+        compatibility.awaitsDrop(),
+        compatibility.lacksAnything(),
+        history.laterComponents());
   }
 
   private static void store(byte[] key, Schema schema, PendingRows rows) {

@@ -4,6 +4,8 @@ import dengine.machine.service.CallOrigin;
 import dengine.machine.service.EntryCodec;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceTypes;
+import dengine.proto.v1.ChangeRowsRequest;
+import dengine.proto.v1.DropRequest;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.schema.Fields;
 import dengine.tables.schema.KeyFormat;
@@ -57,15 +59,25 @@ public sealed interface Payload {
   /// `0x13 request`. Release 0.5.0 does not know it.
   record OfIndex(IndexRequest request) implements Payload {}
 
-  /// Whether these bytes are those of anything but a command.
-  static boolean isIntervention(byte[] bytes) {
-    return EntryCodec.isAboutConsumer(bytes)
-        || isPause(bytes)
-        || (bytes.length > 0 && bytes[0] >= 0x11 && bytes[0] <= 0x13);
+  /// An operator's changes of rows: `0x14`, and the message. It waits in line with the commands.
+  record OfRows(ChangeRowsRequest request) implements Payload {}
+
+  /// An operator's drop of a table or of the service: `0x15`, and the message.
+  record OfDrop(DropRequest request) implements Payload {}
+
+  /// `0x16 step`: part of an erasure.
+  record OfPurge(PurgeStep step) implements Payload {}
+
+  /// Whether these bytes are those of an operator's request that needs none of the application's
+  /// classes. The kinds from `0x14` on need cluster version 3.7.
+  static boolean isOfOperator(byte[] bytes) {
+    return bytes.length > 0 && bytes[0] >= 0x11 && bytes[0] <= 0x1f && bytes[0] != 0x13;
   }
 
-  private static boolean isPause(byte[] bytes) {
-    return bytes.length == 1 && (bytes[0] == 0x1e || bytes[0] == 0x1f);
+  /// Whether these bytes are those of a request that comes before the commands.
+  static boolean isIntervention(byte[] bytes) {
+    return EntryCodec.isAboutConsumer(bytes)
+        || (bytes.length > 0 && bytes[0] >= 0x11 && bytes[0] <= 0x1f && bytes[0] != 0x14);
   }
 
   /// Converts it to bytes.
@@ -85,6 +97,10 @@ public sealed interface Payload {
       case OfIndex(IndexRequest request) ->
           Keys.concat(new byte[] {0x13}, Fields.write(request::write));
       case OfPause(boolean pauses) -> new byte[] {(byte) (pauses ? 0x1e : 0x1f)};
+      case OfRows(ChangeRowsRequest request) ->
+          Keys.concat(new byte[] {0x14}, request.toByteArray());
+      case OfDrop(DropRequest request) -> Keys.concat(new byte[] {0x15}, request.toByteArray());
+      case OfPurge(PurgeStep step) -> Keys.concat(new byte[] {0x16}, step.encode());
       case OfConsumer(ServiceEntry entry) -> EntryCodec.encodeOwn(entry);
       case OfTimer(String id, boolean retries) ->
           Keys.concat(new byte[] {(byte) (retries ? 0x11 : 0x12)}, KeyFormat.utf8(id));
@@ -103,25 +119,31 @@ public sealed interface Payload {
         throw new IOException("the position of a consumer is truncated", truncated);
       }
     }
-    if (isPause(bytes)) {
-      return new OfPause(kind == 0x1e);
-    }
     if (kind == 0x11 || kind == 0x12) {
       return new OfTimer(
           new String(bytes, 1, bytes.length - 1, StandardCharsets.UTF_8), kind == 0x11);
     }
-    if (kind != 0x10 && kind != 0x13) {
+    if (kind < 0x10 || kind > 0x1f) {
       return new Call(bytes, "", new byte[0], 0);
     }
     try (DataInputStream in =
         new DataInputStream(new ByteArrayInputStream(bytes, 1, bytes.length))) {
-      if (kind == 0x13) {
-        return new OfIndex(IndexRequest.read(in));
-      }
-      String user = in.readUTF();
-      byte[] key = in.readNBytes(in.readUnsignedByte());
-      long fingerprint = in.readLong();
-      return new Call(in.readAllBytes(), user, key, fingerprint);
+      return switch (kind) {
+        case 0x10 -> readCall(in);
+        case 0x13 -> new OfIndex(IndexRequest.read(in));
+        case 0x14 -> new OfRows(ChangeRowsRequest.parseFrom(in));
+        case 0x15 -> new OfDrop(DropRequest.parseFrom(in));
+        case 0x16 -> new OfPurge(PurgeStep.decode(in.readAllBytes()));
+        case 0x1e, 0x1f -> new OfPause(kind == 0x1e);
+        default -> throw new IOException("a request has the unknown kind " + kind);
+      };
     }
+  }
+
+  private static Call readCall(DataInputStream in) throws IOException {
+    String user = in.readUTF();
+    byte[] key = in.readNBytes(in.readUnsignedByte());
+    long fingerprint = in.readLong();
+    return new Call(in.readAllBytes(), user, key, fingerprint);
   }
 }

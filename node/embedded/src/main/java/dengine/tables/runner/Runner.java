@@ -168,7 +168,7 @@ public final class Runner<S, E> {
     finishAbandoned();
     settle();
     long leading = host.leadingTerm();
-    if (leading != term) {
+    if (leading != term || (epoch != null && epoch.isOutdated() && !hasUncommitted())) {
       drop();
       term = leading;
       notBefore = Long.MIN_VALUE;
@@ -361,16 +361,13 @@ public final class Runner<S, E> {
   }
 
   private void run(Epoch<S, E> running, Request request, long now) {
-    if (running.obstacle != null && !Payload.isIntervention(request.payload())) {
-      String why = "on the leader, " + running.obstacle;
-      request.replyTo().accept(new Reply.Rejected(Reply.Reason.INVALID, why));
-    } else if (now - request.deadline() >= 0) {
-      request.replyTo().accept(Reply.NOT_RUN);
-    } else {
-      Payload payload = payloadOrReject(request);
-      if (payload != null && !running.respondsWithoutHandler(request, payload, now)) {
-        var source = new HandlerCall.OfCommand(request, (Payload.Call) payload);
-        run(running, running.call(source, now, onAbandoned));
+    Payload payload = payloadOrReject(request);
+    if (payload != null) {
+      Reply refusal = now - request.deadline() >= 0 ? Reply.NOT_RUN : running.refusalOf(payload);
+      if (refusal != null) {
+        request.replyTo().accept(refusal);
+      } else if (!running.respondsWithoutHandler(request, payload, now)) {
+        run(running, running.call(running.sourceOf(request, payload), now, onAbandoned));
       }
     }
     current = null;
@@ -391,7 +388,7 @@ public final class Runner<S, E> {
     if (suspended == null) {
       call = next;
       finish(running, next, parts.watchdog().run(next, next::run));
-    } else if (next.source instanceof HandlerCall.OfCommand command) {
+    } else if (next.source instanceof HandlerCall.OfRequest command) {
       command.request().replyTo().accept(new Reply.Rejected(Reply.Reason.OVERLOAD, suspended));
     } else {
       finish(running, next, new IllegalStateException(suspended));

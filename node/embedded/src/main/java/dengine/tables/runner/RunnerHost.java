@@ -3,6 +3,7 @@ package dengine.tables.runner;
 import dengine.engine.Completion;
 import dengine.engine.spi.Capacity;
 import dengine.kv.rows.RowView;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /// What a [Runner] needs from its node. A unit test implements it without one. Thread-safe.
@@ -56,4 +57,11 @@ public interface RunnerHost {
   ///
   /// @param what its kind and name, as in the log
   default void handlerFailed(String what, Throwable cause) {}
+
+  /// Which member may still use a table, and what to do about that; empty if none does.
+  ///
+  /// @param table its stored name; empty for the whole service
+  default Optional<String> obstacleToDrop(String service, String table) {
+    return Optional.empty();
+  }
 }

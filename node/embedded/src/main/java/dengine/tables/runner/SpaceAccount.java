@@ -123,12 +123,17 @@ public final class SpaceAccount {
       return claimed.get() - unconsumed.get() > freeBytes();
     }
 
+    /// By how much the data may still grow, once the spare events have made way.
+    long room() {
+      return freeBytes() + spare.get() - claimed.get();
+    }
+
     /// Whether a build may add so many bytes. It leaves the commands as much as it has taken, up to
     /// 1/32 of the quota.
     ///
     /// @param total the size of the index with those bytes
     boolean hasRoomForIndex(long bytes, long total) {
-      long left = freeBytes() + spare.get() - claimed.get() - bytes;
+      long left = room() - bytes;
       return bytes <= 0 || left >= Math.min(total, limitBytes() / 32);
     }
 

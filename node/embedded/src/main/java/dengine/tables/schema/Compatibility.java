@@ -37,10 +37,16 @@ public final class Compatibility {
   /// - `Account(owner, balance, remark)` is not: it adds `remark`, which may be `note` renamed.
   private final boolean isEarlier;
 
+  private final boolean awaitsDrop;
+
   public Compatibility(StateType<?> release, Schema stored) {
     this.release = release;
     this.own = release.paths();
-    this.missing = stored.elements().stream().filter(element -> !covers(element)).toList();
+    this.missing = stored.elements().stream().filter(it -> !it.isMarker() && !covers(it)).toList();
+    this.awaitsDrop =
+        stored.isDropping()
+            || release.tables().stream()
+                .anyMatch(table -> stored.droppingTables().contains(table.storedName()));
     Map<String, Integer> generations = new HashMap<>();
     for (Schema.Element element : stored.elements()) {
       SchemaPaths.Part part = own.get(element.path());
@@ -69,8 +75,17 @@ public final class Compatibility {
     return isEarlier && lacksAnything();
   }
 
+  /// Whether the release would see what is left of a table that is being dropped. It may start,
+  /// because its node may be needed to finish the drop.
+  public boolean awaitsDrop() {
+    return awaitsDrop;
+  }
+
   /// Why the release must not run commands; empty if it may.
   public Optional<String> obstacleToCommands() {
+    if (awaitsDrop) {
+      return Optional.of("An operator has dropped some of them; retry once their rows are gone.");
+    }
     return isEarlier ? Optional.empty() : describe(missing);
   }
 
@@ -157,7 +172,7 @@ public final class Compatibility {
 
   private String advice(Schema.Element element) {
     String path = element.path();
-    String stored = path.split("#", 2)[0];
+    String stored = element.table();
     String table =
         release.tables().stream()
             .filter(type -> type.storedName().equals(stored))

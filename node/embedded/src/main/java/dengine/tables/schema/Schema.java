@@ -59,6 +59,11 @@ public record Schema(List<Element> elements) {
     return equals(OF_DROPPED);
   }
 
+  /// Whether the rows of a table or of the service are being deleted.
+  public boolean hasUnfinishedDrop() {
+    return !elements.isEmpty() && elements.getFirst().isMarker() && !isDropped();
+  }
+
   /// The stored names of the tables that are being dropped. Their types are gone already.
   public List<String> droppingTables() {
     return elements.stream()

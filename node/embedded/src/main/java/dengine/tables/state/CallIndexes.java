@@ -31,7 +31,7 @@ public final class CallIndexes {
     return rows;
   }
 
-  DeclaredIndexes declared() {
+  public DeclaredIndexes declared() {
     return gate.declared();
   }
 
@@ -80,6 +80,41 @@ public final class CallIndexes {
     rows.write(key, old, row, null, changes(table, Keys.without(prefix, key), old, row));
   }
 
+  /// Replaces or deletes a row for an operator. A violation only becomes a problem of its index, so
+  /// that a later write can end it. The caller must check the [#binding] indexes.
+  ///
+  /// @param key without the table's prefix
+  public void edit(
+      String table, boolean isCell, byte[] key, byte @Nullable [] old, byte @Nullable [] row) {
+    byte[] sizeKey = isCell ? null : Keys.sizeOf(table);
+    rows.write(
+        Keys.concat(Keys.rowsOf(table), key), old, row, sizeKey, changes(table, key, old, row));
+  }
+
+  /// The indexes of a table that no write of this release may violate.
+  public List<StoredIndex> binding(String table) {
+    return catalog().indexes().stream()
+        .filter(index -> index.spec().table().equals(table) && binds(index))
+        .filter(index -> index.isComplete() || index.phase() instanceof StoredIndex.Building)
+        .toList();
+  }
+
+  private boolean binds(StoredIndex index) {
+    return index.phase() instanceof StoredIndex.Ready || declared().find(index.spec()) != null;
+  }
+
+  /// Whether two forms of a row have the same entries in all indexes of its table.
+  public boolean areIndexedAlike(String table, byte[] row, byte[] other) {
+    return catalog().indexes().stream()
+        .map(StoredIndex::spec)
+        .allMatch(spec -> !spec.table().equals(table) || spec.isSameIn(row, other));
+  }
+
+  /// The key of the row that has some exclusive values; null if none has.
+  public byte @Nullable [] holderOf(StoredIndex index, byte[] values) {
+    return rows.get(IndexKeys.of(index.id(), IndexKeys.ENTRY, values, IndexKeys.NOTHING));
+  }
+
   private List<IndexChange> changes(
       String table, byte[] key, byte @Nullable [] old, byte @Nullable [] row) {
     List<IndexChange> changes = new ArrayList<>();
@@ -100,7 +135,7 @@ public final class CallIndexes {
     String misfit = change.values.misfit();
     if ((misfit == null && !change.addsConflict)
         || change.values.isForeign()
-        || !(change.index.phase() instanceof StoredIndex.Ready || declared().find(spec) != null)) {
+        || !binds(change.index)) {
       return;
     }
     if (misfit == null) {

@@ -5,9 +5,13 @@ import com.google.protobuf.TextFormat;
 import dengine.grpc.call.RemoteAddressInterceptor;
 import dengine.kv.access.Caller;
 import dengine.proto.v1.ChangeMembersRequest;
+import dengine.proto.v1.ChangeRowsRequest;
+import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.ChangeUsersRequest;
 import dengine.proto.v1.DrainRequest;
+import dengine.proto.v1.DropRequest;
 import dengine.proto.v1.InterveneRequest;
+import dengine.proto.v1.RowChange;
 import dengine.proto.v1.SignInRequest;
 import dengine.proto.v1.TransferLeadershipRequest;
 import io.grpc.Context;
@@ -21,6 +25,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -31,9 +36,11 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private static final Context.Key<AuditedCall<?, ?>> CURRENT = Context.key("dengine-audited-call");
 
   private static final int LONGEST_NAME = 64;
+  private static final int LONGEST_SUBJECT = 2048;
 
   private final Caller caller;
   private volatile String subject = "-";
+  private volatile String result = "ok";
 
   AuditedCall(ServerCall<Q, R> call, Caller caller) {
     super(call);
@@ -72,13 +79,21 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   @Override
+  public void sendMessage(R response) {
+    if (response instanceof ChangeRowsResponse change && change.hasFault()) {
+      result = change.getFault().getKind().name();
+    }
+    super.sendMessage(response);
+  }
+
+  @Override
   public void close(Status status, Metadata trailers) {
     AuditLog.write(
         caller,
         RemoteAddressInterceptor.host(getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
         getMethodDescriptor().getFullMethodName(),
         subject,
-        status.isOk() ? "ok" : status.getCode().name());
+        status.isOk() ? result : status.getCode().name());
     super.close(status, trailers);
   }
 
@@ -94,8 +109,26 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       case TransferLeadershipRequest transfer -> text(transfer);
       case DrainRequest drain -> text(drain);
       case InterveneRequest intervention -> text(intervention);
+      case DropRequest drop -> text(drop);
+      case ChangeRowsRequest change -> withoutValues(change);
       default -> "-";
     };
+  }
+
+  /// Names a single row, and counts those of an import.
+  private static String withoutValues(ChangeRowsRequest request) {
+    List<RowChange> changes = request.getChangesList();
+    long puts = changes.stream().filter(RowChange::hasValue).count();
+    String subject =
+        "%sservice: %s puts: %d deletes: %d tables: %s%s"
+            .formatted(
+                request.getDryRun() ? "dry_run: true " : "",
+                request.getService(),
+                puts,
+                changes.size() - puts,
+                changes.stream().map(RowChange::getTable).distinct().toList(),
+                changes.size() == 1 ? " key: " + changes.getFirst().getKey() : "");
+    return AuditLog.quoted(subject.substring(0, Math.min(LONGEST_SUBJECT, subject.length())));
   }
 
   private static ChangeUsersRequest withoutPassword(ChangeUsersRequest change) {

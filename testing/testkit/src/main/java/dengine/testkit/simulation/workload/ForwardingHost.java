@@ -4,6 +4,7 @@ import dengine.engine.Completion;
 import dengine.engine.spi.Capacity;
 import dengine.kv.rows.RowView;
 import dengine.tables.runner.RunnerHost;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /// Passes every call of a runner on to its node.
@@ -68,5 +69,10 @@ public abstract class ForwardingHost implements RunnerHost {
   @Override
   public void handlerFailed(String what, Throwable cause) {
     node.handlerFailed(what, cause);
+  }
+
+  @Override
+  public Optional<String> obstacleToDrop(String service, String table) {
+    return node.obstacleToDrop(service, table);
   }
 }

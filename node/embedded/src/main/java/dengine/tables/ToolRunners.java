@@ -1,0 +1,128 @@
+package dengine.tables;
+
+import dengine.api.ClosedException;
+import dengine.engine.Node;
+import dengine.machine.service.Outcome;
+import dengine.tables.guard.Watchdog;
+import dengine.tables.runner.Definition;
+import dengine.tables.runner.Payload;
+import dengine.tables.runner.Request;
+import dengine.tables.runner.Runner;
+import dengine.tables.runner.RunnerParts;
+import dengine.tables.runner.SpaceAccount;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/// Carries out operators' requests for the stored services that this node does not run. Each gets a
+/// [Runner] without handlers for as long as it is needed. It takes over like any other, so it
+// cannot
+/// race with an application. Thread-safe; the monitor guards the map, and [Running#neededUntil].
+final class ToolRunners {
+  private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private final class Running {
+    final Watchdog watchdog;
+    final Runner<?, ?> runner;
+    final CommandSender sender;
+    long neededUntil = Long.MIN_VALUE;
+
+    Running(String name) {
+      RunnerParts<?, ?> parts = setup.partsOf(Definition.withoutClasses(name), space);
+      watchdog = parts.watchdog();
+      runner = new Runner<>("dengine-" + node.id() + "-" + name + "-tools", parts);
+      sender = new CommandSender(name, node, setup.newCaller(), runner::offer, wake);
+      runner.start();
+    }
+
+    void close() {
+      watchdog.close();
+      runner.close();
+      sender.close();
+    }
+  }
+
+  private final TableServices.Setup setup;
+  private final Node node;
+  private final SpaceAccount space;
+  private final Runnable wake;
+  private final Map<String, Running> running = new TreeMap<>();
+  private boolean closed;
+
+  /// @param wake causes a call of [#round]
+  ToolRunners(TableServices.Setup setup, SpaceAccount space, Runnable wake) {
+    this.setup = setup;
+    this.node = setup.node();
+    this.space = space;
+    this.wake = wake;
+  }
+
+  /// Takes a request to the leader. The service must be stored, or this would create it.
+  CompletableFuture<Outcome> submit(String service, Payload payload, Duration deadline) {
+    Running own =
+        need(service, node.clock().nanoTime() + deadline.toNanos())
+            .orElseThrow(() -> new ClosedException("the engine"));
+    wake.run();
+    return own.sender.submit(payload.encode(), null, deadline);
+  }
+
+  /// Takes a request that a peer has sent to this node as its leader.
+  void offer(String service, Request request) {
+    need(service, request.deadline()).ifPresent(own -> own.runner.offer(request));
+    wake.run();
+  }
+
+  /// Lets a drop go on for some seconds.
+  void continueDrop(String service, long now) {
+    need(service, now).ifPresent(own -> own.runner.wake());
+  }
+
+  synchronized Optional<CommandSender> senderOf(String service) {
+    return Optional.ofNullable(running.get(service)).map(own -> own.sender);
+  }
+
+  private synchronized Optional<Running> need(String service, long until) {
+    if (closed) {
+      return Optional.empty();
+    }
+    Running own = running.computeIfAbsent(service, Running::new);
+    own.neededUntil = Math.max(own.neededUntil, until + LINGER_NANOS);
+    return Optional.of(own);
+  }
+
+  /// Enforces deadlines, stops the runners that are idle, and returns when that is next due.
+  long round(long now) {
+    List<Running> all;
+    synchronized (this) {
+      all = List.copyOf(running.values());
+    }
+    long next = Long.MAX_VALUE;
+    for (Running own : all) {
+      own.watchdog.tick(now);
+      own.runner.wake();
+      next = Math.min(next, Math.min(now + Watchdog.TICK_NANOS, own.sender.round(now)));
+      if (retires(own, now)) {
+        own.close();
+      }
+    }
+    return next;
+  }
+
+  private synchronized boolean retires(Running own, long now) {
+    return now > own.neededUntil && running.values().remove(own);
+  }
+
+  void close() {
+    List<Running> all;
+    synchronized (this) {
+      closed = true;
+      all = List.copyOf(running.values());
+      running.clear();
+    }
+    all.forEach(Running::close);
+  }
+}

@@ -1,0 +1,28 @@
+package dengine.tables.edit;
+
+import dengine.proto.v1.CheckedRow;
+import dengine.tables.stored.StoredTable;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// One change of an edit, in the stored form.
+///
+/// @param key without the table's prefix
+/// @param old null if the row does not exist
+/// @param value null to delete it
+record EditedRow(StoredTable table, byte[] key, byte @Nullable [] old, byte @Nullable [] value) {
+
+  boolean isUnchanged() {
+    return Arrays.equals(old, value);
+  }
+
+  CheckedRow.Effect effect() {
+    if (isUnchanged()) {
+      return CheckedRow.Effect.UNCHANGED;
+    }
+    if (value == null) {
+      return CheckedRow.Effect.DELETED;
+    }
+    return old == null ? CheckedRow.Effect.ADDED : CheckedRow.Effect.REPLACED;
+  }
+}

@@ -1,0 +1,146 @@
+package dengine.tables.edit;
+
+import dengine.api.InvalidRequestException;
+import dengine.proto.v1.ChangeRowsRequest;
+import dengine.proto.v1.ChangeRowsResponse;
+import dengine.proto.v1.RowChange;
+import dengine.proto.v1.RowFault;
+import dengine.tables.schema.KeyFormat;
+import dengine.tables.schema.StateType;
+import dengine.tables.schema.TableType;
+import dengine.tables.state.CallIndexes;
+import dengine.tables.state.Keys;
+import dengine.tables.stored.StoredTable;
+import dengine.tables.stored.StoredTables;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/// Checks an operator's changes against the stored schema, and against the classes of the tables
+/// that the leader's release has. Immutable.
+public final class RowEditor {
+  private final StoredTables tables;
+  private final Map<String, TableType> classes = new HashMap<>();
+  private final boolean lacksParts;
+  private final LongSupplier freeBytes;
+
+  /// @param lacksParts whether rows may have components that the release does not know
+  public RowEditor(
+      StoredTables tables, StateType<?> release, boolean lacksParts, LongSupplier freeBytes) {
+    this.tables = tables;
+    this.lacksParts = lacksParts;
+    this.freeBytes = freeBytes;
+    release.tables().forEach(table -> classes.put(table.storedName(), table));
+  }
+
+  /// Adds the changes to the private writes of a call, which must be discarded after a fault or a
+  /// dry run. This runs the application's constructors.
+  public ChangeRowsResponse edit(ChangeRowsRequest request, CallIndexes call) {
+    var edit = new RowEdit(call, request.getDryRun());
+    List<EditedRow> rows = new ArrayList<>();
+    int at = 0;
+    try {
+      for (; at < request.getChangesCount(); at++) {
+        rows.add(resolve(request.getChanges(at), call));
+        edit.admit(rows.getLast());
+      }
+      for (at = 0; at < rows.size(); at++) {
+        edit.write(rows.get(at));
+      }
+      for (at = 0; at < rows.size() && !request.getDryRun(); at++) {
+        edit.requireUnique(rows.get(at));
+      }
+    } catch (Fault fault) {
+      var named = RowFault.newBuilder().setKind(fault.kind).setChange(at);
+      return ChangeRowsResponse.newBuilder().setFault(named.setMessage(fault.getMessage())).build();
+    }
+    ChangeRowsResponse.Builder response = edit.response();
+    if (rows.size() == 1 && rows.getFirst().old() instanceof byte[] old) {
+      response.setOldValue(jsonOf(old));
+      if (old[0] != rows.getFirst().table().conversions()) {
+        response.setOldConversions(old[0]);
+      }
+    }
+    return response
+        .setFreeBytes(freeBytes.getAsLong())
+        .setCheckedByApplication(
+            rows.stream().allMatch(row -> classes.containsKey(row.table().storedName())))
+        .build();
+  }
+
+  private EditedRow resolve(RowChange change, CallIndexes call) throws Fault {
+    try {
+      StoredTable table = tables.named(change.getTable());
+      byte[] key = table.key(change.getKey());
+      byte[] old = call.rows().get(Keys.concat(Keys.rowsOf(table.storedName()), key));
+      int format = change.hasConversions() ? change.getConversions() : table.conversions();
+      byte[] value = change.hasValue() ? table.row(change.getValue(), format) : null;
+      TableType type = classes.get(table.storedName());
+      if (type != null && value != null && !Arrays.equals(old, value)) {
+        value = asApplicationReads(type, key, value, call);
+      }
+      var row = new EditedRow(table, key, old, value);
+      requireCondition(change, row);
+      return row;
+    } catch (InvalidRequestException invalid) {
+      throw Fault.invalid(String.valueOf(invalid.getMessage()));
+    }
+  }
+
+  /// A constructor or a conversion may change an indexed value. The row is then stored as a handler
+  /// would store it, or a lookup and a scan would disagree.
+  private byte[] asApplicationReads(TableType type, byte[] key, byte[] value, CallIndexes call)
+      throws Fault {
+    byte[] read;
+    try {
+      KeyFormat keys = type.keys();
+      if (keys != null && !Arrays.equals(key, keys.encode(new byte[0], keys.decode(key, 0)))) {
+        throw Fault.invalid(
+            "the application would never find this key, because it reads it as "
+                + keys.decode(key, 0));
+      }
+      read = type.rows().encode(type.rows().decode(value, null, false), null, null);
+    } catch (RuntimeException rejected) {
+      throw Fault.invalid("the application rejects it: " + rejected.getMessage());
+    }
+    if (Arrays.equals(value, read) || call.areIndexedAlike(type.storedName(), value, read)) {
+      return value;
+    }
+    if (lacksParts) {
+      throw Fault.invalid(
+          "the application changes an indexed value when it reads this row, and the leader's"
+              + " release is too old to rewrite it; give the value as the application reads it");
+    }
+    return read;
+  }
+
+  private static void requireCondition(RowChange change, EditedRow row) throws Fault {
+    byte[] old = row.old();
+    if (change.getIfAbsent() && old != null && !row.isUnchanged()) {
+      throw new Fault(RowFault.Kind.CONDITION_FAILED, "the row exists, with another value");
+    }
+    if (change.hasIfValue() && (old == null || !matches(row.table(), old, change.getIfValue()))) {
+      throw new Fault(
+          RowFault.Kind.CONDITION_FAILED,
+          old == null ? "the row does not exist" : "the row does not have the expected value");
+    }
+  }
+
+  private static boolean matches(StoredTable table, byte[] stored, String expected) throws Fault {
+    String json = jsonOf(stored);
+    try {
+      return json.equals(expected)
+          || Arrays.equals(table.row(expected, stored[0]), table.row(json, stored[0]));
+    } catch (InvalidRequestException invalid) {
+      throw Fault.invalid("the expected value cannot be compared: " + invalid.getMessage());
+    }
+  }
+
+  private static String jsonOf(byte[] stored) {
+    return new String(stored, 1, stored.length - 1, StandardCharsets.UTF_8);
+  }
+}

@@ -1,0 +1,49 @@
+package dengine.tables;
+
+import static dengine.tables.Site.put;
+import static dengine.tables.TablesCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.api.ResultUnavailableException;
+import dengine.api.service.CommandRejectedException;
+import dengine.embedded.EmbeddedEngine;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PurgeTest {
+  @TempDir Path directory;
+
+  @Test
+  void nothingOfADeletedRowIsLeftAndItsRetriesStillDoNotRun() {
+    try (var cluster = new TablesCluster(directory, 1).startAll(Site.FIRST)) {
+      EmbeddedEngine node = cluster.node(1);
+      var site = node.service(Site.FIRST);
+      var register = new Site.Register("ada", "erased@x");
+      var nameless = new Site.Register("", "erased@x");
+      site.submitOnce("1", register);
+      assertThatThrownBy(() -> site.submitOnce("2", nameless)).hasMessageContaining("erased@x");
+      site.submitOnce("3", new Site.Fill(0));
+      Site.change(node, put("ada", "", 0).clearValue());
+      assertThat(Site.stored(node))
+          .filteredOn(row -> row.contains("erased@x"))
+          .map(row -> row.charAt(0))
+          .containsOnly('c', 'e', 'k');
+
+      List<String> kept = Site.tools(node).purge(PATIENCE).join();
+
+      assertThat(kept).isEmpty();
+      assertThat(Site.stored(node)).noneMatch(row -> row.contains("erased@x"));
+      assertThatThrownBy(() -> site.submitOnce("1", register))
+          .isInstanceOf(ResultUnavailableException.class);
+      assertThatThrownBy(() -> site.submitOnce("2", nameless))
+          .isInstanceOf(CommandRejectedException.class);
+      site.submitOnce("3", new Site.Fill(0));
+      Optional<Long> visits = site.read(state -> state.visits().get());
+      assertThat(visits).contains(1L);
+    }
+  }
+}
