@@ -55,12 +55,14 @@ public final class DataTools {
       ChangeRowsRequest request, Duration deadline) {
     if (request.getChangesCount() > MAX_CHANGES
         || request.getSerializedSize() > CallRows.MAX_BYTES) {
-      String why = "a request may have %d changes with %d bytes; send fewer at once";
+
       var fault =
           RowFault.newBuilder()
               .setKind(RowFault.Kind.TOO_LARGE)
               .setChange(Math.max(0, request.getChangesCount() - 1))
-              .setMessage(why.formatted(MAX_CHANGES, CallRows.MAX_BYTES));
+              .setMessage(
+                  "a request may have %d changes with %d bytes; send fewer at once"
+                      .formatted(MAX_CHANGES, CallRows.MAX_BYTES));
       return CompletableFuture.completedFuture(
           ChangeRowsResponse.newBuilder().setFault(fault).build());
     }

@@ -20,8 +20,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Carries out operators' requests for the stored services that this node does not run. Each gets a
 /// [Runner] without handlers for as long as it is needed. It takes over like any other, so it
-// cannot
-/// race with an application. Thread-safe; the monitor guards the map, and [Running#neededUntil].
+/// cannot race with an application. Thread-safe; the monitor guards the map and `neededUntil`.
 final class ToolRunners {
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
 

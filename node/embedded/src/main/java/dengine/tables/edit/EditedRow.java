@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 record EditedRow(StoredTable table, byte[] key, byte @Nullable [] old, byte @Nullable [] value) {
 
   boolean isUnchanged() {
-    return Arrays.equals(old, value);
+    return old == null || value == null
+        ? Arrays.equals(old, value)
+        : StoredTable.isSame(old, value);
   }
 
   CheckedRow.Effect effect() {

@@ -18,6 +18,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /// Checks an operator's changes against the stored schema, and against the classes of the tables
@@ -42,10 +44,16 @@ public final class RowEditor {
   public ChangeRowsResponse edit(ChangeRowsRequest request, CallIndexes call) {
     var edit = new RowEdit(call, request.getDryRun());
     List<EditedRow> rows = new ArrayList<>();
+    Map<String, StoredTable> named = new TreeMap<>();
+    Function<String, StoredTable> find =
+        name ->
+            request.getAllowMissingFields()
+                ? tables.named(name).allowingMissingFields()
+                : tables.named(name);
     int at = 0;
     try {
       for (; at < request.getChangesCount(); at++) {
-        rows.add(resolve(request.getChanges(at), call));
+        rows.add(resolve(request.getChanges(at), name -> named.computeIfAbsent(name, find), call));
         edit.admit(rows.getLast());
       }
       for (at = 0; at < rows.size(); at++) {
@@ -55,11 +63,13 @@ public final class RowEditor {
         edit.requireUnique(rows.get(at));
       }
     } catch (Fault fault) {
-      var named = RowFault.newBuilder().setKind(fault.kind).setChange(at);
-      return ChangeRowsResponse.newBuilder().setFault(named.setMessage(fault.getMessage())).build();
+      var found = RowFault.newBuilder().setKind(fault.kind).setChange(at);
+      return ChangeRowsResponse.newBuilder().setFault(found.setMessage(fault.getMessage())).build();
     }
     ChangeRowsResponse.Builder response = edit.response();
-    if (rows.size() == 1 && rows.getFirst().old() instanceof byte[] old) {
+    named.values().forEach(table -> table.caveat().ifPresent(response::addCaveats));
+    byte[] old = rows.size() == 1 ? rows.getFirst().old() : null;
+    if (old != null) {
       response.setOldValue(jsonOf(old));
       if (old[0] != rows.getFirst().table().conversions()) {
         response.setOldConversions(old[0]);
@@ -72,15 +82,16 @@ public final class RowEditor {
         .build();
   }
 
-  private EditedRow resolve(RowChange change, CallIndexes call) throws Fault {
+  private EditedRow resolve(RowChange change, Function<String, StoredTable> named, CallIndexes call)
+      throws Fault {
     try {
-      StoredTable table = tables.named(change.getTable());
+      StoredTable table = named.apply(change.getTable());
       byte[] key = table.key(change.getKey());
       byte[] old = call.rows().get(Keys.concat(Keys.rowsOf(table.storedName()), key));
       int format = change.hasConversions() ? change.getConversions() : table.conversions();
       byte[] value = change.hasValue() ? table.row(change.getValue(), format) : null;
       TableType type = classes.get(table.storedName());
-      if (type != null && value != null && !Arrays.equals(old, value)) {
+      if (type != null && value != null && (old == null || !StoredTable.isSame(old, value))) {
         value = asApplicationReads(type, key, value, call);
       }
       var row = new EditedRow(table, key, old, value);
@@ -134,7 +145,7 @@ public final class RowEditor {
     String json = jsonOf(stored);
     try {
       return json.equals(expected)
-          || Arrays.equals(table.row(expected, stored[0]), table.row(json, stored[0]));
+          || StoredTable.isSame(table.allowingMissingFields().row(expected, stored[0]), stored);
     } catch (InvalidRequestException invalid) {
       throw Fault.invalid("the expected value cannot be compared: " + invalid.getMessage());
     }

@@ -82,9 +82,10 @@ final class Drops {
   /// Adds some deletions to the open batch. The indexes must be gone.
   void step(int count) {
     rows.open.isNeeded = true;
+    Write size = rows.layer.first(SIZES, Keys.endOf(SIZES));
     if (!schema.isDropping()) {
       deleteFrom(schema.droppingTables().getFirst(), count);
-    } else if (rows.layer.first(SIZES, Keys.endOf(SIZES)) instanceof Write size) {
+    } else if (size != null) {
       deleteFrom(new String(Keys.without(SIZES, size.key), StandardCharsets.UTF_8), count);
     } else if (callers.evictAll(count)
         && delete(new byte[] {0}, Keys.of(Keys.HEADER), count) == 0
@@ -101,6 +102,8 @@ final class Drops {
     if (deleted == 0) {
       rows.delete(size);
       store(schema.without(table));
+      byte[] details = StoredTables.detailsKey();
+      rows.put(details, Schema.decode(rows.layer.get(details)).without(table).encode());
     } else {
       long left = Math.max(0, CallRows.ofQuery(rows.layer).size(size) - deleted);
       rows.put(size, ByteBuffer.allocate(Long.BYTES).putLong(left).array());

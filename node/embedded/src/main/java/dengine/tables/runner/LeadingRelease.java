@@ -5,7 +5,9 @@ import dengine.json.UnknownComponents;
 import dengine.tables.schema.Compatibility;
 import dengine.tables.schema.ReleaseHistory;
 import dengine.tables.schema.Schema;
+import dengine.tables.schema.SchemaDetails;
 import dengine.tables.state.Keys;
+import dengine.tables.stored.StoredTables;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,10 @@ record LeadingRelease(
       if (extended.generation() != stored.generation()) {
         store(Keys.of(Keys.SCHEMA), extended, rows);
       }
+      byte[] details = StoredTables.detailsKey();
+      new SchemaDetails(Schema.decode(rows.layer.get(details)))
+          .with(service.state().type(), stored)
+          .ifPresent(changed -> store(details, changed, rows));
       history.extended().ifPresent(longer -> store(Keys.history(), longer, rows));
     }
     return new LeadingRelease(
