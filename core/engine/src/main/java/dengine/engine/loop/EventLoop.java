@@ -416,9 +416,22 @@ public final class EventLoop implements EventQueue {
       components.applier().serve(List.of(read), read.index());
     } else if (call.isForAnyNode() && !leadership.isLeading()) {
       forwarded.add(call);
-    } else {
+    } else if (leadership.isLeading() || fitsBeforeCatchUp(call)) {
       request(call, reads);
     }
+  }
+
+  /// Fails a write that may exceed the quota together with those of the previous leader.
+  private boolean fitsBeforeCatchUp(PendingCall call) {
+    NodeException rejection =
+        call instanceof PendingCall.Write write
+                && leadership.role().role() == RoleChange.Kind.LEADER
+            ? forwarded.quota().rejectionBeforeCatchUp(write.command())
+            : null;
+    if (rejection != null) {
+      call.fail(rejection);
+    }
+    return rejection == null;
   }
 
   /// Calls that have waited for a leader: this node may lead now, or know another one.

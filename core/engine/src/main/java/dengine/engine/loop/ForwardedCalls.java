@@ -290,4 +290,8 @@ public final class ForwardedCalls {
     readRequests.clear();
     bytes = 0;
   }
+
+  DataQuota quota() {
+    return quota;
+  }
 }

@@ -176,6 +176,16 @@ public final class DataQuota {
         : new NodeException.Refused(new Refusal.Overloaded(BUSY));
   }
 
+  /// Why a leader that has yet to apply its predecessor's last writes must not propose a pending
+  /// command; null if it may. It does not know their size, so it keeps an eighth of the quota free.
+  public @Nullable NodeException rejectionBeforeCatchUp(byte[] command) {
+    long free = freeBytes();
+    long margin = (free + machine.capacity().lastingBytes()) / 8;
+    return free - pending.get() < margin && machine.growth(command) > 0
+        ? new NodeException.Refused(new Refusal.Overloaded(BUSY))
+        : null;
+  }
+
   private boolean takeHeadroom(long written) {
     for (Map.Entry<Integer, AtomicLong> peer : headroom.entrySet()) {
       if (peer.getValue().get() < written && isVoter.test(peer.getKey())) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.engine.NodeException;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StateMachine.Batch;
+import dengine.engine.spi.StateMachine.View;
 import java.io.InputStream;
 import java.util.HashSet;
 import java.util.List;
@@ -18,6 +20,19 @@ final class DataQuotaTest {
   private final Sized machine = new Sized();
   private final Set<Integer> voters = new HashSet<>(List.of(1, 2, 3));
   private final DataQuota quota = new DataQuota(1, machine, voters::contains);
+
+  @Test
+  void aNewLeaderLeavesRoomForTheWritesThatItHasNotApplied() {
+    machine.capacity = new Capacity(850, 1000);
+    assertThat(quota.rejectionBeforeCatchUp(new byte[10])).isNull();
+
+    machine.capacity = new Capacity(900, 1000);
+    assertThat(quota.rejectionBeforeCatchUp(new byte[10]))
+        .isInstanceOf(NodeException.Refused.class);
+
+    machine.growth = 0;
+    assertThat(quota.rejectionBeforeCatchUp(new byte[10])).isNull();
+  }
 
   @Test
   void aRejectionNamesWhatAVoterThatIsBehindWillHaveToStore() {
