@@ -46,6 +46,7 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
   private final ClientHost clientHost;
   private final List<ReplicaClient<Step>> remote = new ArrayList<>();
   private final List<Step> consumed = new ArrayList<>();
+  private final Map<Long, String> ids = new HashMap<>();
   private final Map<Long, Append> submitted = new HashMap<>();
   private final Map<Long, Step> acknowledged = new TreeMap<>();
   private final Set<Long> rejected = new HashSet<>();
@@ -77,12 +78,15 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
     var running =
         nodes.start(
             parts, release, (host, unreliable) -> bug.around(host, unreliable, parts.process()));
-    running.service().consume("audit", this::consume);
+    running.service().consumeWithIds("audit", this::consume);
     EngineProcess.offerServices(running.engine(), parts, random);
     return running;
   }
 
-  private void consume(Event<Step> event) {
+  private void consume(Event<Step> event, String id) {
+    if (!ids.computeIfAbsent(event.number(), unused -> id).equals(id)) {
+      error = "the id of " + event + " has changed from " + ids.get(event.number()) + " to " + id;
+    }
     cluster.coverage().hitIf(event.number() <= consumed.size(), "event consumed again");
     if (random.nextInt(100) == 0) {
       throw new IllegalStateException("the other system is down");
