@@ -13,6 +13,7 @@ import dengine.proto.v1.ChangeRowsRequest;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.DropRequest;
 import dengine.proto.v1.DropResponse;
+import dengine.proto.v1.PauseResponse;
 import dengine.proto.v1.RowFault;
 import dengine.tables.runner.Payload;
 import dengine.tables.schema.Schema;
@@ -22,6 +23,7 @@ import dengine.tables.state.RowReader;
 import dengine.tables.state.StoredRows;
 import dengine.tables.stored.StoredTables;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -100,6 +102,23 @@ public final class DataTools {
                 "event=intervention service=%s action=%s".formatted(request.getService(), action));
           }
           return done;
+        });
+  }
+
+  /// Pauses or resumes the timers and consumers of a service.
+  public CompletableFuture<PauseResponse> setPaused(
+      String service, boolean paused, Duration deadline) {
+    return Futures.map(
+        submit(service, new Payload.OfPause(paused), deadline),
+        outcome -> {
+          boolean changed =
+              resultOf(
+                  outcome, json -> Boolean.parseBoolean(new String(json, StandardCharsets.UTF_8)));
+          LOG.log(
+              System.Logger.Level.WARNING,
+              "event=intervention service=%s action=%s"
+                  .formatted(service, paused ? "pause" : "resume"));
+          return PauseResponse.newBuilder().setChanged(changed).build();
         });
   }
 

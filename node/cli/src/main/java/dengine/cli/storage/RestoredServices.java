@@ -7,6 +7,7 @@ import dengine.kv.rows.RowSpace;
 import dengine.storage.NewDirectory;
 import dengine.storage.SnapshotFile;
 import dengine.tables.runner.Header;
+import dengine.tables.schema.Schema;
 import dengine.tables.state.Keys;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -57,6 +58,10 @@ final class RestoredServices {
       return value;
     }
     String service = new String(key, start, end - start, StandardCharsets.UTF_8);
+    if (key[end + 1] == Keys.SCHEMA && Schema.decode(value).isDropped()) {
+      paused.remove(service);
+      running.remove(service);
+    }
     if (key[end + 1] != Keys.HEADER) {
       return value;
     }

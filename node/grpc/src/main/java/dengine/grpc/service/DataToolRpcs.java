@@ -14,6 +14,8 @@ import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.DataToolsGrpc;
 import dengine.proto.v1.DropRequest;
 import dengine.proto.v1.DropResponse;
+import dengine.proto.v1.PauseRequest;
+import dengine.proto.v1.PauseResponse;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.stub.StreamObserver;
@@ -56,6 +58,16 @@ public final class DataToolRpcs {
     @Override
     public void changeRows(ChangeRowsRequest request, StreamObserver<ChangeRowsResponse> caller) {
       respond(caller, (tools, deadline) -> tools.change(request, deadline));
+    }
+
+    @Override
+    public void pause(PauseRequest request, StreamObserver<PauseResponse> caller) {
+      respond(caller, (tools, deadline) -> tools.setPaused(request.getService(), true, deadline));
+    }
+
+    @Override
+    public void resume(PauseRequest request, StreamObserver<PauseResponse> caller) {
+      respond(caller, (tools, deadline) -> tools.setPaused(request.getService(), false, deadline));
     }
 
     @Override
