@@ -6,20 +6,17 @@ import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Encoding;
-import dengine.server.config.TextFile;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,24 +27,12 @@ import org.jspecify.annotations.Nullable;
 /// @param prefix selects the keys to read
 /// @param encoding of the keys and values that declare none; null if the user has not chosen one
 public record ExportFile(Path path, String name, Bytes prefix, @Nullable Encoding encoding) {
-  private static final int SNIFFED_BYTES = 64;
 
   /// Whether the file starts like text. An etcd snapshot starts with zero bytes.
   ///
   /// @throws CommandException if the file is compressed
   public boolean isText() throws IOException {
-    try (InputStream in = Files.newInputStream(path)) {
-      byte[] bytes = in.readNBytes(SNIFFED_BYTES);
-      // gzip, zip, zstd and xz
-      if (HexFormat.of().formatHex(bytes).matches("(1f8b|504b0304|28b52ffd|fd377a58).*")) {
-        throw new CommandException(ExitCode.NODE_STOPPED, name + " is compressed; unpack it first");
-      }
-      Charset charset = TextFile.charset(bytes);
-      String start = new String(bytes, charset);
-      return !charset.equals(StandardCharsets.UTF_8)
-          || start.indexOf(0) < 0
-          || start.matches("(?s)\\s*[\uFEFF{\\[].*");
-    }
+    return JsonText.isText(path, name);
   }
 
   /// Checks the whole file, and returns the number of selected keys.
@@ -77,7 +62,8 @@ public record ExportFile(Path path, String name, Bytes prefix, @Nullable Encodin
           }
         };
     try (InputStream in = Files.newInputStream(path)) {
-      parse(new JsonText(in), once, warnings);
+      parse(
+          new JsonText(in, ", and use key_base64 or value_base64 for binary data"), once, warnings);
       return seen.size();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + name + ": " + PathCheck.reason(e), e);
@@ -92,11 +78,7 @@ public record ExportFile(Path path, String name, Bytes prefix, @Nullable Encodin
     } catch (IllegalArgumentException e) {
       throw invalid(text, String.valueOf(e.getMessage()));
     } catch (MalformedJsonException | EOFException e) {
-      throw invalid(
-          text,
-          text.isTruncated()
-              ? "the input ends in the middle of a JSON document; save it again"
-              : "not valid JSON");
+      throw invalid(text, text.syntaxProblem());
     }
     if (documents.lacksTtls()) {
       warnings.accept(

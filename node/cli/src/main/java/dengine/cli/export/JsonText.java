@@ -1,5 +1,7 @@
 package dengine.cli.export;
 
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
 import dengine.kv.Limits;
 import dengine.server.config.TextFile;
 import java.io.IOException;
@@ -10,6 +12,10 @@ import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
 
 /// Decodes a sequence of JSON documents, and counts its lines. Not thread-safe.
 ///
@@ -17,11 +23,13 @@ import java.nio.charset.CoderResult;
 /// line, so that the parser never buffers the next document, and an error has the right line.
 final class JsonText extends Reader {
   private static final int BUFFER_SIZE = 8192;
+  private static final int SNIFFED_BYTES = 64;
 
   /// Fits the largest possible value in Base64.
   private static final int MAX_OBJECT_CHARS = 2 * Limits.LONGEST_VALUE;
 
   private final InputStream in;
+  private final String binaryAdvice;
   private final CharsetDecoder decoder;
   private final ByteBuffer bytes = ByteBuffer.allocate(BUFFER_SIZE);
   private final CharBuffer chars = CharBuffer.allocate(BUFFER_SIZE).flip();
@@ -31,11 +39,31 @@ final class JsonText extends Reader {
   private boolean ascii = true;
   private boolean truncated;
 
-  JsonText(InputStream in) throws IOException {
+  /// @param binaryAdvice ends the message about an invalid byte
+  JsonText(InputStream in, String binaryAdvice) throws IOException {
+    this.binaryAdvice = binaryAdvice;
     this.in = in;
     byte[] start = in.readNBytes(4);
     decoder = TextFile.charset(start).newDecoder();
     bytes.put(start);
+  }
+
+  /// Whether a file starts like text.
+  ///
+  /// @throws CommandException if the file is compressed
+  static boolean isText(Path path, String name) throws IOException {
+    try (InputStream in = Files.newInputStream(path)) {
+      byte[] bytes = in.readNBytes(SNIFFED_BYTES);
+      // gzip, zip, zstd and xz
+      if (HexFormat.of().formatHex(bytes).matches("(1f8b|504b0304|28b52ffd|fd377a58).*")) {
+        throw new CommandException(ExitCode.NODE_STOPPED, name + " is compressed; unpack it first");
+      }
+      Charset charset = TextFile.charset(bytes);
+      String start = new String(bytes, charset);
+      return !charset.equals(StandardCharsets.UTF_8)
+          || start.indexOf(0) < 0
+          || start.matches("(?s)\\s*[\uFEFF{\\[].*");
+    }
   }
 
   Charset charset() {
@@ -52,9 +80,11 @@ final class JsonText extends Reader {
     return ascii;
   }
 
-  /// Whether the parser has asked for more text than there is.
-  boolean isTruncated() {
-    return truncated;
+  /// Describes a failure of the parser.
+  String syntaxProblem() {
+    return truncated
+        ? "the input ends in the middle of a JSON document; save it again"
+        : "not valid JSON";
   }
 
   /// Restarts the size limit, which applies to each key of a list.
@@ -118,10 +148,7 @@ final class JsonText extends Reader {
         line += previous == '\n' ? 1 : 0;
         throw new IllegalArgumentException(
             result.isError()
-                ? "not valid "
-                    + charset()
-                    + "; save the file as UTF-8, and use key_base64 or"
-                    + " value_base64 for binary data"
+                ? "not valid " + charset() + "; save the file as UTF-8" + binaryAdvice
                 : "the input ends in the middle of a character; save it again");
       }
     }

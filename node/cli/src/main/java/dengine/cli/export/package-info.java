@@ -1,4 +1,4 @@
-/// Copies keys out of and into a running cluster.
+/// Copies keys out of and into a running cluster, and reads exported files.
 @ApiStatus.Internal
 @NullMarked
 package dengine.cli.export;

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
     description = {
       "Look into an application's services, call them, and intervene.",
       "submit, query and events need cluster.serve_clients on the nodes. The other commands need"
-          + " monitoring.service_tools."
+          + " monitoring.service_tools, and those that change data also monitoring.data_tools."
     },
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
@@ -18,6 +18,10 @@ import picocli.CommandLine.Command;
       EventsCommand.class,
       RowsCommand.class,
       RowsCommand.Export.class,
+      RowCommand.Put.class,
+      RowCommand.Delete.class,
+      ImportRowsCommand.class,
+      DropCommand.class,
       IndexesCommand.class,
       VerifyCommand.class,
       TimersCommand.class,

@@ -13,11 +13,12 @@ import java.time.Duration;
 import java.util.List;
 
 /// The JSON that `dengine import` reads: our export, the output of a scan, and that of `etcdctl`.
+/// Also the rows that `service import` reads.
 public final class ExportFormats {
 
   private ExportFormats() {}
 
-  /// Returns the format.
+  /// Returns the formats.
   public static List<Format> formats() throws IOException {
     Scratch file = new Scratch("export.json");
     String lines =
@@ -43,6 +44,29 @@ public final class ExportFormats {
         new Format('e', seeds, decoder)
             .declares(CommandException.class)
             .allocates(256 << 10, 1500) // each document, even "[]", gets its own reader
-            .large(texts("{\"header\":" + "[".repeat(100_000), "[]".repeat(20_000))));
+            .large(texts("{\"header\":" + "[".repeat(100_000), "[]".repeat(20_000))),
+        rows(file));
+  }
+
+  private static Format rows(Scratch file) {
+    String row =
+        "{\"table\":\"t\",\"key\":{\"a\":1},\"value\":[\"é\",null,true],\"conversions\":1}";
+    List<byte[]> seeds =
+        List.of(utf8(row + "\n" + row), ("[" + row + "]").getBytes(StandardCharsets.UTF_16));
+    Format.Decoder decoder =
+        input -> {
+          new RowFile(file.with(input), "rows", null)
+              .forEach(
+                  (change, line) -> {
+                    if (!change.hasValue()) {
+                      throw new AssertionError("line " + line + " would delete a row");
+                    }
+                  });
+          return true;
+        };
+    return new Format('r', seeds, decoder)
+        .declares(CommandException.class)
+        .allocates(256 << 10, 1500)
+        .large(texts("{\"value\":" + "[".repeat(100_000)));
   }
 }

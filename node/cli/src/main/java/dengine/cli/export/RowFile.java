@@ -1,0 +1,185 @@
+package dengine.cli.export;
+
+import static dengine.cli.export.JsonFields.require;
+
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import com.google.gson.stream.JsonWriter;
+import com.google.gson.stream.MalformedJsonException;
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
+import dengine.proto.v1.RowChange;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the rows that `service export` writes, as a sequence of JSON objects or arrays of them.
+///
+/// @param name what messages call the file
+/// @param table selects the rows to read, and is the table of rows that name none; null for all
+public record RowFile(Path path, String name, @Nullable String table) {
+  private static final List<String> FIELDS = List.of("table", "key", "value", "conversions");
+  private static final int MAX_DEPTH = 2000;
+  private static final String EXPECTED =
+      "expected a JSON object with a table, a key and a value, as 'service export' writes it";
+
+  /// Passes each selected row to `action`, with the line on which it starts. No row is a deletion.
+  ///
+  /// @throws CommandException at the first line that is not a row
+  public void forEach(ObjLongConsumer<RowChange> action) throws IOException {
+    if (!JsonText.isText(path, name)) {
+      throw new CommandException(
+          ExitCode.NODE_STOPPED,
+          name + " is not JSON. If it is a backup, extract its rows with 'service export'");
+    }
+    try (InputStream in = Files.newInputStream(path)) {
+      JsonText text = new JsonText(in, "");
+      try {
+        documents(text, action);
+      } catch (IllegalArgumentException | MalformedJsonException | EOFException e) {
+        throw invalid(text, text.line(), e);
+      }
+    }
+  }
+
+  private void documents(JsonText text, ObjLongConsumer<RowChange> action) throws IOException {
+    for (int first = text.nextDocument(); first >= 0; first = text.nextDocument()) {
+      require(first == '{' || first == '[', EXPECTED);
+      JsonReader json = new JsonReader(text);
+      // STRICT rejects the escape of an unpaired surrogate, which a stored string may have.
+      json.setStrictness(Strictness.LEGACY_STRICT);
+      json.setNestingLimit(MAX_DEPTH);
+      if (first == '{') {
+        row(text, json, action);
+      } else {
+        json.beginArray();
+        while (json.hasNext()) {
+          row(text, json, action);
+        }
+        json.endArray();
+      }
+    }
+  }
+
+  private void row(JsonText text, JsonReader json, ObjLongConsumer<RowChange> action)
+      throws IOException {
+    text.startObject();
+    require(json.peek() == JsonToken.BEGIN_OBJECT, EXPECTED);
+    long line = text.line();
+    RowChange row;
+    try {
+      row = parse(text, json);
+    } catch (IllegalArgumentException | MalformedJsonException | EOFException e) {
+      throw invalid(text, line, e);
+    }
+    if (table == null || table.equals(row.getTable())) {
+      action.accept(row, line);
+    }
+  }
+
+  private RowChange parse(JsonText text, JsonReader json) throws IOException {
+    RowChange.Builder row = RowChange.newBuilder();
+    JsonFields fields = new JsonFields();
+    json.beginObject();
+    while (json.hasNext()) {
+      String field = json.nextName();
+      switch (field) {
+        case "key" -> {
+          require(row.getKey().isEmpty(), "key appears twice");
+          row.setKey(copy(text, json));
+        }
+        case "value" -> {
+          require(!row.hasValue(), "value appears twice");
+          row.setValue(copy(text, json));
+        }
+        default -> fields.read(field, json);
+      }
+    }
+    json.endObject();
+    fields.requireOnly(FIELDS);
+    fields.requireString("table");
+    require(fields.has("table") || table != null, "table is missing; add it, or pass --table");
+    require(!row.getKey().isEmpty(), "key is missing; that of a cell is null");
+    require(row.hasValue(), "value is missing; to delete a row, use 'service delete'");
+    if (fields.has("conversions")) {
+      row.setConversions((int) fields.number("conversions", 10, 0, 255));
+    }
+    return row.setTable(fields.has("table") || table == null ? fields.text("table") : table)
+        .build();
+  }
+
+  /// Keeps the digits of numbers, and repeated fields, for the server to check.
+  private static String copy(JsonText source, JsonReader json) throws IOException {
+    StringWriter text = new StringWriter();
+    JsonWriter out = new JsonWriter(text);
+    int depth = 0;
+    do {
+      JsonToken token = json.peek();
+      long line = source.line();
+      switch (token) {
+        case BEGIN_OBJECT -> {
+          json.beginObject();
+          out.beginObject();
+          depth++;
+        }
+        case END_OBJECT -> {
+          json.endObject();
+          out.endObject();
+          depth--;
+        }
+        case BEGIN_ARRAY -> {
+          json.beginArray();
+          out.beginArray();
+          depth++;
+        }
+        case END_ARRAY -> {
+          json.endArray();
+          out.endArray();
+          depth--;
+        }
+        case NAME -> out.name(json.nextName());
+        case STRING -> out.value(json.nextString());
+        case NUMBER -> out.jsonValue(json.nextString());
+        case BOOLEAN -> out.value(json.nextBoolean());
+        case NULL -> {
+          json.nextNull();
+          out.nullValue();
+        }
+        case END_DOCUMENT -> throw new EOFException();
+      }
+      require(source.line() == line, "the line ends in the middle of a string");
+    } while (depth > 0);
+    return escapeLoneSurrogates(text.toString());
+  }
+
+  /// UTF-8 would turn them into question marks.
+  private static String escapeLoneSurrogates(String json) {
+    StringBuilder escaped = new StringBuilder(json.length());
+    for (int at = 0; at < json.length(); ) {
+      int next = json.codePointAt(at);
+      at += Character.charCount(next);
+      if (next >= Character.MIN_SURROGATE && next <= Character.MAX_SURROGATE) {
+        escaped.append("\\u").append(Integer.toHexString(next));
+      } else {
+        escaped.appendCodePoint(next);
+      }
+    }
+    return escaped.toString();
+  }
+
+  /// A truncated line may be noticed only on the next one, so the message names both.
+  private CommandException invalid(JsonText text, long start, Exception cause) {
+    String lines = start == text.line() ? "line " + start : "lines " + start + " to " + text.line();
+    String problem =
+        cause instanceof IllegalArgumentException ? cause.getMessage() : text.syntaxProblem();
+    return new CommandException(
+        ExitCode.NODE_STOPPED, "%s, %s: %s. Nothing was changed".formatted(name, lines, problem));
+  }
+}

@@ -1,0 +1,101 @@
+package dengine.cli.rows;
+
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
+import dengine.cli.export.RowFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Imports a file of rows: copies it, checks all of it, and only then writes. Not thread-safe.
+public final class RowImport implements AutoCloseable {
+
+  /// What to do if a stored row differs from the file.
+  public enum Existing {
+    REJECT,
+    REPLACE,
+    SKIP
+  }
+
+  /// What an import does with the rows. A repeated line counts once.
+  public record Counts(long added, long replaced, long unchanged, long skipped) {}
+
+  private final DataCalls calls;
+  private final Existing existing;
+  private final Consumer<String> report;
+  private final Scratch scratch;
+  private final StagedRows rows;
+  private final Progress progress;
+  private @Nullable ImportCheck passed;
+
+  /// Prepares an import that passes its progress and the problems of lines to `report`.
+  public RowImport(
+      DataCalls calls,
+      Existing existing,
+      Map<String, String> environment,
+      Consumer<String> report) {
+    this.calls = calls;
+    this.existing = existing;
+    this.report = report;
+    scratch = new Scratch(environment);
+    rows = new StagedRows(scratch);
+    progress = new Progress(report, System::nanoTime);
+  }
+
+  /// Changes nothing, and returns what [#write] would do.
+  ///
+  /// @throws CommandException if the file cannot be imported
+  public Counts check(RowFile file) throws IOException {
+    long size = Files.size(file.path());
+    FileTime modified = Files.getLastModifiedTime(file.path());
+    file.forEach(
+        (row, line) -> {
+          rows.add(row, line);
+          progress.update("read", rows.size(), 0);
+        });
+    if (rows.size() == 0) {
+      String which = file.table() == null ? "" : " of the table " + file.table();
+      throw new CommandException(
+          ExitCode.NODE_STOPPED, file.name() + " has no rows" + which + "; nothing was changed");
+    }
+    ImportCheck check = new ImportCheck(calls, rows, existing, scratch, progress);
+    List<String> problems = check.run();
+    if (!problems.isEmpty()) {
+      problems.forEach(problem -> report.accept(file.name() + ", " + problem));
+      throw new CommandException(ExitCode.REJECTED, "the import was rejected; nothing was changed");
+    }
+    if (size != Files.size(file.path())
+        || !modified.equals(Files.getLastModifiedTime(file.path()))) {
+      throw new CommandException(
+          ExitCode.NODE_STOPPED,
+          file.name()
+              + " was modified during the check; nothing was changed."
+              + " Import it again when it is complete");
+    }
+    passed = check;
+    return check.counts();
+  }
+
+  /// Writes the rows that [#check] has accepted. An interrupt stops it after the calls in flight.
+  ///
+  /// @throws CommandException that says how far it has come
+  public Counts write() {
+    ImportCheck check = Objects.requireNonNull(passed, "the file was not checked");
+    Counts planned = check.counts();
+    long skipped =
+        new ImportWriter(calls, existing, progress, planned.added + planned.replaced)
+            .run(rows, check.ordered());
+    return new Counts(
+        planned.added - skipped, planned.replaced, planned.unchanged, planned.skipped + skipped);
+  }
+
+  @Override
+  public void close() {
+    scratch.close();
+  }
+}

@@ -1,0 +1,100 @@
+package dengine.cli.service;
+
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
+import dengine.cli.output.Json;
+import dengine.cli.output.Table;
+import dengine.cli.rows.DataCalls;
+import dengine.proto.v1.ServiceInfo;
+import java.io.Console;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Drops a removed table or a retired service.
+@Command(
+    name = "drop",
+    description = {
+      "Permanently delete a table or a service that no member's release uses, in the background.",
+      "It shows what it would delete, and asks for confirmation on a terminal.",
+      "Exit code 1: the drop was not confirmed."
+    })
+final class DropCommand extends DataCommand {
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "TABLE",
+      description = "The name of a table or a cell.")
+  @Nullable String table;
+
+  @Option(
+      names = "--whole-service",
+      description = "Drop the service with all its tables, timers and events.")
+  boolean wholeService;
+
+  @Option(names = "--accept-data-loss", description = "Do not ask for confirmation.")
+  boolean accepted;
+
+  @Override
+  int change(ServiceInfo info, DataCalls calls) {
+    if (wholeService == (table != null)) {
+      throw CommandException.usage("name either a TABLE or --whole-service");
+    }
+    calls.drop(table, true);
+    List<ServiceInfo.Table> tables =
+        info.getTablesList().stream()
+            .filter(it -> wholeService || it.getName().equals(table))
+            .toList();
+    if (table != null && tables.isEmpty()) {
+      throw new CommandException(
+          ExitCode.REJECTED, "`dengine service list` shows no table " + text(table));
+    }
+    show(info, tables);
+    if (dryRun) {
+      return ExitCode.OK;
+    }
+    if (!accepted && !isConfirmed(Objects.requireNonNullElse(table, service))) {
+      context.report(
+          "nothing was changed. To delete this data permanently, rerun with --accept-data-loss");
+      return ExitCode.NEGATIVE;
+    }
+    calls.drop(table, false);
+    context.report("the drop has started; `dengine service list` shows its progress");
+    return ExitCode.OK;
+  }
+
+  private void show(ServiceInfo info, List<ServiceInfo.Table> tables) {
+    Table shown = new Table("TO DELETE", "COUNT");
+    tables.forEach(it -> shown.row("rows of " + text(it.getName()), String.valueOf(it.getRows())));
+    var json =
+        Json.object(
+            "service",
+            service,
+            "tables",
+            tables.stream()
+                .map(it -> Json.object("name", it.getName(), "rows", it.getRows()))
+                .toList());
+    if (wholeService) {
+      long events = Math.max(0, info.getLastEvent() - Math.max(1, info.getFirstEvent()) + 1);
+      shown.row("timers", String.valueOf(info.getTimers()));
+      shown.row("events", String.valueOf(events));
+      json.putAll(Json.object("timers", info.getTimers(), "events", events));
+    }
+    output.format.print(
+        context, shown, json, tables.stream().map(it -> text(it.getName())).toList());
+  }
+
+  @SuppressWarnings("SystemConsoleNull") // since Java 25 it is null again without a terminal
+  private static boolean isConfirmed(String name) {
+    Console console = System.console();
+    if (console == null || !console.isTerminal()) {
+      return false;
+    }
+    String typed = console.readLine("This cannot be undone. Type %s to drop it: ", text(name));
+    return typed != null && typed.strip().equals(name);
+  }
+}
