@@ -10,6 +10,7 @@ import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
 import dengine.api.expiry.Expiry;
+import dengine.engine.file.ErasedState;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine;
@@ -20,6 +21,7 @@ import dengine.kv.lease.LeaseTable;
 import dengine.kv.rows.RowSpace;
 import dengine.kv.rows.RowView;
 import dengine.kv.watch.ChangeRecorder;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -253,6 +255,17 @@ public interface KeyValueStore extends StateMachine {
   ///     It returns after the node has replaced its snapshot
   default void defragment(Runnable takeSnapshot) {
     defragment();
+  }
+
+  /// Forgets what transactions have read up to a revision, and rids the store's own files of
+  /// deleted records and compacted history. Blocks like [#defragment(Runnable)].
+  ///
+  /// @param patience how long to wait for readers of earlier states
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  default ErasedState erase(long revision, Duration patience, Runnable takeSnapshot) {
+    return ErasedState.leaving("the node has a custom store, whose own files it cannot erase");
   }
 
   /// A digest of all keys with their values and revisions, see [StateDigest]. Two stores that

@@ -9,6 +9,7 @@ import dengine.api.Page;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
+import dengine.engine.file.ErasedState;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
@@ -23,6 +24,7 @@ import dengine.kv.rows.RowView;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -370,6 +372,21 @@ public final class KvStore implements KeyValueStore {
   public List<LeaseStatus> leases() {
     MvccState now = currentState();
     return now.leases().list(now.time());
+  }
+
+  /// Forgets the reads of earlier transactions. This store has no files of its own.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  @Override
+  public ErasedState erase(long revision, Duration patience, Runnable takeSnapshot) {
+    MvccState now = state;
+    if (now != null) {
+      now.leases().deduplicator().forgetReads(revision);
+    }
+    history().current().markErased(revision);
+    return ErasedState.leaving();
   }
 
   @Override

@@ -20,6 +20,7 @@ import org.rocksdb.Env;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
+import org.rocksdb.MutableDBOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileManager;
 
@@ -43,6 +44,8 @@ final class DatabaseOptions implements AutoCloseable {
   /// Each snapshot copies the manifest. RocksDB rewrites it when it exceeds this size and has
   /// doubled.
   private static final long MANIFEST_BYTES = 256 << 10;
+
+  private static final String MANIFEST_GROWTH_PERCENT = "100";
 
   /// RocksDB has one space limit for compactions and flushes, and a flush that exceeds it fails the
   /// database. This amount is added to the limit and to the estimate of every compaction, so only
@@ -84,11 +87,29 @@ final class DatabaseOptions implements AutoCloseable {
     files.setMaxAllowedSpaceUsage(files.getTotalSize() + disk.forCompaction() + FLUSH_ALLOWANCE);
   }
 
+  /// The options that make RocksDB start a new manifest with each flush, or that end this.
+  static MutableDBOptions manifestLimits(boolean rewriteAlways) {
+    String[] names = {"max_manifest_file_size", "max_manifest_space_amp_pct"};
+    String[] values =
+        rewriteAlways
+            ? new String[] {"1", "0"}
+            : new String[] {Long.toString(MANIFEST_BYTES), MANIFEST_GROWTH_PERCENT};
+    try {
+      // RocksDB can change both while it runs, but the binding's builder does not know them.
+      var constructor =
+          MutableDBOptions.class.getDeclaredConstructor(String[].class, String[].class);
+      constructor.setAccessible(true);
+      return constructor.newInstance(names, values);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("this version of RocksDB cannot rewrite its manifest", e);
+    }
+  }
+
   private DBOptions split() {
     // The binding has no setters for these.
     Properties text = new Properties();
     text.setProperty("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory");
-    text.setProperty("max_manifest_space_amp_pct", "100");
+    text.setProperty("max_manifest_space_amp_pct", MANIFEST_GROWTH_PERCENT);
     return Objects.requireNonNull(DBOptions.getDBOptionsFromProps(text), "RocksDB's options")
         .setCreateMissingColumnFamilies(true)
         .setAtomicFlush(true)

@@ -32,7 +32,7 @@ final class ManualCompaction {
     CLOSED
   }
 
-  private interface Work {
+  interface Work {
     void run(CompactRangeOptions options) throws RocksDBException;
   }
 
@@ -49,18 +49,23 @@ final class ManualCompaction {
   ///
   /// @param eraseHistory see [HistoryFiles#eraseCompacted]
   /// @param releaseFiles frees the files that only a snapshot still links to
+  /// @param lastLevel which files of the last level to rewrite
   /// @throws InvalidRequestException if the disk has no space for a slice
-  boolean run(Database database, Supplier<Slice> eraseHistory, Runnable releaseFiles) {
+  boolean run(
+      Database database,
+      Supplier<Slice> eraseHistory,
+      Runnable releaseFiles,
+      BottommostLevelCompaction lastLevel) {
     List<Slice> slices = new ArrayList<>();
     Outcome outcome = using(database, unused -> slices.addAll(prepare(database)));
     if (outcome == Outcome.DONE && database.layout == Layout.SPLIT) {
       slices.addFirst(eraseHistory.get()); // the history's other files have nothing to remove
     }
     for (int i = 0; i < slices.size() && outcome == Outcome.DONE; i++) {
-      outcome = compact(database, slices.get(i));
+      outcome = compact(database, slices.get(i), lastLevel);
       if (outcome == Outcome.NO_SPACE) {
         releaseFiles.run();
-        outcome = compactOnceSpaceIsFree(database, slices.get(i));
+        outcome = compactOnceSpaceIsFree(database, slices.get(i), lastLevel);
       }
     }
     if (outcome == Outcome.NO_SPACE) {
@@ -76,10 +81,11 @@ final class ManualCompaction {
   }
 
   /// The node frees deleted files in the background, so this retries while the free space grows.
-  private Outcome compactOnceSpaceIsFree(Database database, Slice slice) {
+  private Outcome compactOnceSpaceIsFree(
+      Database database, Slice slice, BottommostLevelCompaction lastLevel) {
     while (true) {
       long free = database.disk.free();
-      Outcome outcome = compact(database, slice);
+      Outcome outcome = compact(database, slice, lastLevel);
       if (outcome != Outcome.NO_SPACE) {
         return outcome;
       }
@@ -127,6 +133,10 @@ final class ManualCompaction {
   }
 
   Outcome compact(Database database, Slice slice) {
+    return compact(database, slice, BottommostLevelCompaction.kForceOptimized);
+  }
+
+  private Outcome compact(Database database, Slice slice, BottommostLevelCompaction lastLevel) {
     Bytes from = slice.from;
     Bytes to = slice.to;
     return using(
@@ -134,7 +144,7 @@ final class ManualCompaction {
         options -> {
           database.limitCompactions();
           options.setExclusiveManualCompaction(false);
-          options.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+          options.setBottommostLevelCompaction(lastLevel);
           // Otherwise it first waits for automatic compactions, which may have no space.
           options.setAllowWriteStall(true);
           database.db.compactRange(
@@ -145,7 +155,8 @@ final class ManualCompaction {
         });
   }
 
-  private Outcome using(Database database, Work work) {
+  /// Holds the database for some work, so that the store cannot close meanwhile.
+  Outcome using(Database database, Work work) {
     turn.lock();
     try (CompactRangeOptions options = new CompactRangeOptions()) {
       // The binding creates the flag at the first call, and RocksDB reads its address at the start.

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /// The latest [ReadSnapshot] of a store. The writer replaces it, and any thread may read from it.
 final class PublishedSnapshot {
 
-  private final RocksChangeLog.Failures failures;
-  private final Supplier<IllegalStateException> closed;
+  final RocksChangeLog.Failures failures;
+  final Supplier<IllegalStateException> closed;
 
   /// Held by this object; null when the store is closed.
   private volatile @Nullable ReadSnapshot latest;

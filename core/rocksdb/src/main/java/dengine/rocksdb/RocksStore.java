@@ -9,6 +9,7 @@ import dengine.api.Page;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
+import dengine.engine.file.ErasedState;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
@@ -37,6 +38,7 @@ import dengine.rocksdb.Restorer.Restored;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -671,29 +673,31 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public void defragment(Runnable takeSnapshot) {
-    Database source = published.peek().database;
-    Runnable releaseFiles =
-        () -> {
-          reclaimer.renewSnapshot();
-          takeSnapshot.run();
-        };
-    try {
-      if (!compaction.run(source, this::eraseCompactedHistory, releaseFiles)) {
-        throw closed();
-      }
-    } catch (StorageException failed) {
-      reportIfCorrupt(source, failed);
-      throw failed;
-    }
+    rewrite(takeSnapshot).defragment();
   }
 
-  /// Publishes a new snapshot too, because the old one would keep the changes in the files.
-  private ManualCompaction.Slice eraseCompactedHistory() {
+  /// Rewrites the files without any trace of deleted data.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  @Override
+  public ErasedState erase(long revision, Duration patience, Runnable takeSnapshot) {
+    leases.deduplicator().forgetReads(revision);
+    return new StateErasure(rewrite(takeSnapshot), history::current, patience).run(revision);
+  }
+
+  private FileRewrite rewrite(Runnable snapshot) {
+    return new FileRewrite(published, compaction, reclaimer, this::betweenBatches, snapshot);
+  }
+
+  /// Publishes a new snapshot too, because the old one would keep deleted entries in the files.
+  private <T> T betweenBatches(Function<Database, T> change) {
     return writing(
         current -> {
-          ManualCompaction.Slice slice = HistoryFiles.eraseCompacted(current);
+          T result = change.apply(current);
           published.set(new ReadSnapshot(current, published.peek().applied, nextDue, leases));
-          return slice;
+          return result;
         });
   }
 

@@ -143,6 +143,15 @@ final class StateDirectory implements AutoCloseable {
     Files.move(database, kept);
   }
 
+  /// The databases next to this one, including the one that was kept as `corrupt`. Any thread.
+  static List<Path> besides(Path database) throws IOException {
+    try (Stream<Path> files = Files.list(database.resolveSibling(""))) {
+      return files
+          .filter(file -> !file.equals(database) && (number(file) > 0 || file.endsWith(CORRUPT)))
+          .toList();
+    }
+  }
+
   /// Deletes the database that was kept as `corrupt`, if there is one.
   void deleteCorrupt() throws IOException {
     deleteIfExists(directory.resolve(CORRUPT));

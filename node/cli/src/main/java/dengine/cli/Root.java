@@ -7,6 +7,7 @@ import dengine.cli.cluster.StatusCommand;
 import dengine.cli.cluster.TopCommand;
 import dengine.cli.cluster.TransferCommand;
 import dengine.cli.cluster.UpgradeCommand;
+import dengine.cli.erase.EraseCommand;
 import dengine.cli.etcd.ImportCommand;
 import dengine.cli.export.ExportCommand;
 import dengine.cli.kv.CasCommand;
@@ -63,6 +64,7 @@ final class Root {
           LeaseCommand.class,
           TtlCommand.class,
           CompactCommand.class,
+          EraseCommand.class,
           LockCommand.class,
           ElectCommand.class,
           ServiceCommand.class,

@@ -12,6 +12,7 @@ import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.peer.PeerSecurity;
 import dengine.grpc.service.ClientServices;
 import dengine.grpc.service.DataToolRpcs;
+import dengine.grpc.service.ErasureRpcs;
 import dengine.grpc.service.MemberServices;
 import dengine.grpc.service.ReplicatedService;
 import dengine.grpc.service.ReplicatedServicePort;
@@ -24,6 +25,8 @@ import dengine.operations.api.ServiceApi;
 import dengine.operations.backup.ScheduledBackups;
 import dengine.operations.console.ClusterPage;
 import dengine.operations.console.StoreAccess;
+import dengine.operations.erase.NodeEraser;
+import dengine.operations.erase.OutsideCopies;
 import dengine.operations.http.HttpEndpoints;
 import dengine.operations.http.HttpReply;
 import dengine.operations.tools.NodeDataEditor;
@@ -241,6 +244,14 @@ public final class Operations {
     var editor = new NodeDataEditor(running.tables().map(TableServices::data));
     CallerAware users = running.keys().map(StoreAccess::users).orElse(null);
     DataToolRpcs.serve(port, settings.dataTools() ? editor : null, users, running.options());
+    var eraser =
+        new NodeEraser(
+            running.node(),
+            running.keys().map(StoreAccess::store),
+            patience -> running.tables().orElseThrow().data().purge(patience),
+            running.services(),
+            () -> OutsideCopies.of(settings));
+    ErasureRpcs.serve(port, settings.dataTools() ? eraser : null, users);
   }
 
   /// Problems are always reported. Everything else is opt-in.

@@ -1,10 +1,14 @@
 package dengine.engine.application;
 
+import dengine.engine.file.ErasedState;
 import dengine.raft.Message;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /// What services need from their node besides the log: messages to other members, the time of day,
 /// and the free space. Thread-safe.
@@ -76,6 +80,14 @@ public interface ServiceSupport {
 
   /// What operators should know about the members' releases; empty unless this node leads.
   List<String> releaseWarnings();
+
+  /// Rids this node's files of the data that was deleted or overwritten up to an index.
+  ///
+  /// @param patience how long to wait for each obstacle, such as an open snapshot
+  /// @param eraseState does the same for the state machine's own files, once the index is applied
+  /// @return one sentence for each place that may still hold such data
+  CompletableFuture<List<String>> erase(
+      long index, Duration patience, Supplier<CompletableFuture<ErasedState>> eraseState);
 
   /// Stops the node because of an error.
   void stopNode(Throwable cause);

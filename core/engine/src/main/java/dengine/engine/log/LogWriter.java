@@ -4,6 +4,7 @@ import dengine.engine.NodeException;
 import dengine.engine.NodeOptions;
 import dengine.engine.Persistence;
 import dengine.engine.event.EventQueue;
+import dengine.engine.file.ErasableLog;
 import dengine.engine.file.WatchedFiles;
 import dengine.engine.latency.StageTimer;
 import dengine.engine.replica.SupportedVersions;
@@ -18,12 +19,16 @@ import dengine.raft.Event;
 import dengine.raft.Membership;
 import dengine.raft.Position;
 import java.lang.System.Logger;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// Writes the log to disk on a dedicated platform thread, using *group commit* without a timer. It
 /// takes all queued changes, writes them together, syncs once, and reports completion. The next
@@ -43,7 +48,9 @@ public final class LogWriter {
   private final int maxBatchBytes;
   private final Clock clock;
   private final EventQueue loop;
-  private final ConcurrentLinkedQueue<Effect> queue = new ConcurrentLinkedQueue<>();
+
+  /// Effects, and the [Runnable] tasks that must not overtake them.
+  private final ConcurrentLinkedQueue<Object> queue = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<AfterSync> afterSync = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<Consumer<MetaStore>> metaChanges =
       new ConcurrentLinkedQueue<>();
@@ -97,6 +104,34 @@ public final class LogWriter {
   public void bootstrap(Effect.Found effect) {
     queue.add(effect);
     worker.wake();
+  }
+
+  /// Whether [#startCleanFile] and [#deleteEarlierFiles] are supported.
+  public boolean isErasable() {
+    return log instanceof ErasableLog;
+  }
+
+  /// See [ErasableLog#startCleanFile]. Any thread. Never completes if the node stops first.
+  public CompletableFuture<Optional<Position>> startCleanFile() {
+    return inOrder(((ErasableLog) log)::startCleanFile);
+  }
+
+  /// Repeats a compaction that the core has permitted, because the file that was active then can be
+  /// deleted now. Completes like [#startCleanFile], with [ErasableLog#earlierFiles].
+  public CompletableFuture<List<Path>> deleteEarlierFiles(Position upTo) {
+    return inOrder(
+        () -> {
+          log.compact(upTo);
+          return ((ErasableLog) log).earlierFiles();
+        });
+  }
+
+  private <T> CompletableFuture<T> inOrder(Supplier<T> call) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Runnable task = () -> result.complete(call.get());
+    queue.add(task);
+    worker.wake();
+    return result;
   }
 
   /// Changes the meta store on this writer's thread. A failure stops the node. Any thread.
@@ -242,7 +277,7 @@ public final class LogWriter {
     return batch;
   }
 
-  /// Compacts, or stores the initial members, if that is next in the queue.
+  /// Compacts, stores the initial members or runs a task, if that is next in the queue.
   private void compactOrBootstrap() {
     switch (queue.peek()) {
       case Effect.Compact(Position upTo) -> {
@@ -256,6 +291,11 @@ public final class LogWriter {
         }
         meta.found(initialMembers);
         loop.post(new Event.Founded(), false);
+      }
+      case Runnable task -> {
+        queue.remove();
+        Thread.interrupted(); // as in write()
+        task.run();
       }
       case null, default -> {}
     }

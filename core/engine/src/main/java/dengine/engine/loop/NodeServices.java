@@ -4,14 +4,19 @@ import dengine.engine.application.DivergenceListener;
 import dengine.engine.application.ServiceReadiness;
 import dengine.engine.application.ServiceRelease;
 import dengine.engine.application.ServiceSupport;
+import dengine.engine.file.ErasedState;
 import dengine.engine.quota.DataQuota;
+import dengine.engine.snapshot.NodeSnapshots;
 import dengine.raft.Membership;
 import dengine.raft.Message;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// The [ServiceSupport] of a node.
 public final class NodeServices implements ServiceSupport {
@@ -91,6 +96,18 @@ public final class NodeServices implements ServiceSupport {
   @Override
   public List<String> releaseWarnings() {
     return loop.replicas().rollout().warnings();
+  }
+
+  @Override
+  public CompletableFuture<List<String>> erase(
+      long index, Duration patience, Supplier<CompletableFuture<ErasedState>> eraseState) {
+    EventLoop.Components parts = loop.components();
+    var host =
+        new NodeSnapshots.ErasureHost(
+            parts.applier(),
+            parts.writer(),
+            () -> Optional.ofNullable(loop.replicas().outOfService()));
+    return parts.snapshots().erase(host, index, patience, eraseState);
   }
 
   @Override

@@ -7,6 +7,7 @@ import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotUpkeep;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.EventQueue;
+import dengine.engine.file.ErasedState;
 import dengine.engine.log.LogWriter;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
@@ -19,7 +20,11 @@ import dengine.engine.spi.Transport;
 import dengine.raft.Position;
 import dengine.raft.Refusal;
 import dengine.raft.SnapshotPoint;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /// Coordinates a node's snapshots: taking them, sending them to peers, receiving them, and reading
 /// the newest.
@@ -30,6 +35,13 @@ public final class NodeSnapshots {
   /// See [#maxLogBytesForTransfers].
   private static final int THRESHOLDS_PER_TRANSFER = 4;
 
+  /// The other parts of a node that erasing needs.
+  ///
+  /// @param outOfService why the node's state cannot be trusted; empty if it can
+  public record ErasureHost(
+      Applier applier, LogWriter writer, Supplier<Optional<String>> outOfService) {}
+
+  private final SnapshotContext node;
   private final SnapshotStore store;
   private final long minLogBytesForTransfers;
   private final Clock clock;
@@ -60,8 +72,7 @@ public final class NodeSnapshots {
     this.clock = clock;
     this.logBase = logBase;
     UnreadableSnapshots unreadable = new UnreadableSnapshots(id, store);
-    SnapshotContext node =
-        new SnapshotContext(id, store, machine, options, clock, loop, counters, unreadable);
+    this.node = new SnapshotContext(id, store, machine, options, clock, loop, counters, unreadable);
     this.taker = new SnapshotTaker(name + "-snapshot", node, execution);
     SnapshotSender sender =
         new SnapshotSender(node, transport, () -> this.logBase, taker::requestPortable);
@@ -98,6 +109,17 @@ public final class NodeSnapshots {
                           callback.accept(new Applier.ViewResult.Failed(why));
                         })));
     transfers.start();
+  }
+
+  /// See [dengine.engine.application.ServiceSupport#erase].
+  public CompletableFuture<List<String>> erase(
+      ErasureHost host,
+      long index,
+      Duration patience,
+      Supplier<CompletableFuture<ErasedState>> eraseState) {
+    Erasure erasure = new Erasure(node, this, host, index, patience, eraseState);
+    taker.add(erasure);
+    return erasure.result;
   }
 
   public void close() {

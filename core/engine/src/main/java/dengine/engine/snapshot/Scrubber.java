@@ -225,6 +225,14 @@ final class Scrubber {
     }
   }
 
+  /// Restarts a running periodic scrub later, because it keeps old files and records on disk.
+  void postpone() {
+    if (running && serving == null) {
+      stop();
+      dueAt = node.clock().nanoTime() + FIRST_DELAY.toNanos();
+    }
+  }
+
   /// Abandons the running scrub, if there is one.
   void stop() {
     StateMachine.Scrub open = scrub;

@@ -26,6 +26,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -43,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 /// If taking a view pauses the state machine, an automatic snapshot first waits for this node's
 /// [turn][#turn].
 ///
-/// Between snapshots, the worker also runs the [Scrubber].
+/// Between snapshots, the worker also runs the [Scrubber] and each [Erasure].
 ///
 /// No failure here stops the node. It keeps its log and tries again later, with exponential
 /// backoff.
@@ -51,6 +53,7 @@ public final class SnapshotTaker implements Applier.Progress {
 
   private static final Logger LOG = System.getLogger(SnapshotTaker.class.getName());
   private static final int MAX_REQUESTS = 1000;
+  private static final int MAX_ERASURES = 4;
   /// Assumed until this node has taken a snapshot itself.
   private static final int TYPICAL_ENTRY_BYTES = 300;
 
@@ -95,6 +98,7 @@ public final class SnapshotTaker implements Applier.Progress {
   private volatile long deadlineReachedAfter = -1;
 
   private volatile Optional<Throwable> lastFailure = Optional.empty();
+  private final Queue<Erasure> erasures = new ArrayBlockingQueue<>(MAX_ERASURES);
   private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private volatile Consumer<DigestMismatchException> onMismatch = unused -> {};
 
@@ -140,7 +144,7 @@ public final class SnapshotTaker implements Applier.Progress {
     this.lastAt = node.clock().nanoTime();
     this.policy = node.options().policy();
     this.scrubber = new Scrubber(node, mismatch -> onMismatch.accept(mismatch));
-    this.worker = execution.worker(name, node.clock(), this::round);
+    this.worker = execution.worker(name, node.clock(), () -> Math.min(round(), erase()));
     node.unreadable().wakeWith(worker::wake);
     node.store().latest().ifPresent(this::countFromNewest);
   }
@@ -365,6 +369,38 @@ public final class SnapshotTaker implements Applier.Progress {
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
       task.run();
     }
+  }
+
+  /// Runs an erasure after the earlier ones. Any thread.
+  void add(Erasure erasure) {
+    if (!erasures.offer(erasure)) {
+      erasure.result.complete(List.of(MAX_ERASURES + " earlier erasures have yet to finish"));
+    } else if (closing) {
+      failRequests();
+    } else {
+      worker.wake();
+    }
+  }
+
+  private long erase() {
+    Erasure current = erasures.peek();
+    if (current == null || closing) {
+      return Long.MAX_VALUE;
+    }
+    long next = current.work();
+    if (current.result.isDone()) {
+      erasures.remove(current);
+    }
+    return next;
+  }
+
+  /// See [Scrubber#postpone]. Only the worker may call this.
+  void postponeScrub() {
+    scrubber.postpone();
+  }
+
+  boolean isClosing() {
+    return closing;
   }
 
   /// Aborts the snapshot that is being written, and stops the thread.
@@ -629,7 +665,7 @@ public final class SnapshotTaker implements Applier.Progress {
     deleteOld(reached, olderAreWrong ? 1 : cost.retainCount(node.options().retainCount()));
   }
 
-  private void deleteOld(long reached, int count) {
+  void deleteOld(long reached, int count) {
     boolean installed =
         node.store().latest().filter(it -> it.point().position().index() <= reached).isPresent();
     if (installed) {
@@ -720,6 +756,9 @@ public final class SnapshotTaker implements Applier.Progress {
     for (CompletableFuture<Snapshot> next = requests.poll(); next != null; next = requests.poll()) {
       waitingRequests.decrementAndGet();
       next.completeExceptionally(stopped);
+    }
+    for (Erasure next = erasures.poll(); next != null; next = erasures.poll()) {
+      next.result.complete(List.of("erasing did not finish: the node has stopped"));
     }
   }
 

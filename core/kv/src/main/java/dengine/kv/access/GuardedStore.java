@@ -11,6 +11,7 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
+import dengine.engine.file.ErasedState;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.MetaStore;
@@ -31,6 +32,7 @@ import dengine.kv.rows.RowView;
 import dengine.kv.watch.ChangeRecorder;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -556,6 +558,11 @@ public final class GuardedStore implements KeyValueStore {
   @Override
   public void defragment() {
     inner.defragment();
+  }
+
+  @Override
+  public ErasedState erase(long revision, Duration patience, Runnable takeSnapshot) {
+    return inner.erase(revision, patience, takeSnapshot);
   }
 
   @Override

@@ -40,6 +40,11 @@ public final class Deduplicator {
     bytes -= session.bytes();
   }
 
+  /// Makes retries of the transactions up to a revision return an [EvictedResult]. Any thread.
+  public void forgetReads(long revision) {
+    reads.forget(revision);
+  }
+
   /// The error for an id that no session can accept; otherwise null.
   public static @Nullable InvalidRequestException check(WriteId id) {
     return id.acknowledged() <= DeduplicationCache.MAX_ACKNOWLEDGED

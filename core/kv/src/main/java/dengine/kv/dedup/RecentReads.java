@@ -6,6 +6,7 @@ import dengine.api.TransactionResult;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Caches the reads of recent deduplicated transactions, for clients that lose the response and
 /// retry. Every node computes the same results, so the next leader has them too. They are not part
@@ -18,7 +19,13 @@ final class RecentReads {
   private static final int PART_BYTES = 160;
 
   private final SequencedMap<Long, TransactionResult> byRevision = new LinkedHashMap<>();
+  private final AtomicLong forgotten = new AtomicLong();
   private long bytes;
+
+  /// Hides the results up to a revision, which the next [#remember] frees. Any thread.
+  void forget(long revision) {
+    forgotten.accumulateAndGet(revision, Math::max);
+  }
 
   void remember(TransactionResult result) {
     long size = bytesOf(result);
@@ -26,7 +33,8 @@ final class RecentReads {
       byRevision.put(result.revision(), result);
       bytes += size;
     }
-    while (bytes > MAX_BYTES) {
+    while (bytes > MAX_BYTES
+        || (!byRevision.isEmpty() && byRevision.firstEntry().getKey() <= forgotten.get())) {
       bytes -= bytesOf(byRevision.pollFirstEntry().getValue());
     }
   }
@@ -34,7 +42,7 @@ final class RecentReads {
   /// The whole result if it is still here; otherwise what is known of it.
   Object recall(EvictedResult known) {
     TransactionResult result = byRevision.get(known.revision());
-    return result == null ? known : result;
+    return result == null || known.revision() <= forgotten.get() ? known : result;
   }
 
   private static long bytesOf(TransactionResult result) {

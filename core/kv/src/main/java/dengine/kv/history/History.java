@@ -33,6 +33,7 @@ public final class History {
   private volatile long floor = OFF;
   private volatile long oldestChanges = OFF;
   private volatile Compactions compactions = Compactions.NONE;
+  private volatile long erased;
   private volatile long size;
   private volatile long bytes;
 
@@ -250,6 +251,18 @@ public final class History {
     return change;
   }
 
+  /// Keeps new watches from replaying the changes before a revision from a node's memory, which
+  /// they otherwise do while the history is off. For the one thread that is erasing.
+  @SuppressWarnings("NonAtomicVolatileUpdate")
+  public void markErased(long before) {
+    erased = Math.max(erased, before);
+  }
+
+  /// See [#markErased]; 0 if nothing was erased.
+  public long erasedBefore() {
+    return erased;
+  }
+
   public void setCompactions(Compactions decided) {
     compactions = decided;
   }
@@ -299,17 +312,23 @@ public final class History {
     }
     long budget = SWEPT_PER_BATCH + (long) SWEPT_PER_ADDED * indexed;
     indexed = 0;
-    if (from == null) {
-      return;
+    if (from != null) {
+      sweep = sweepIndex(from, budget);
     }
+  }
+
+  /// Checks a number of index entries, and removes those of dropped changes. For the writer.
+  ///
+  /// @return where to continue; null at the end of the index
+  public @Nullable IndexEntry sweepIndex(IndexEntry from, long budget) {
     List<IndexEntry> entries = new ArrayList<>();
     log.scanIndex(from, null, entry -> entries.add(entry) && entries.size() < budget);
-    sweep = entries.size() < budget ? null : entries.getLast();
     for (IndexEntry entry : entries) {
       if (entry.position().revision() <= floor) {
         log.removeFromIndex(entry);
       }
     }
+    return entries.size() < budget ? null : entries.getLast();
   }
 
   /// Whether the history is larger than this, or has a change from before a cluster time.

@@ -7,7 +7,7 @@ import dengine.api.Bytes;
 public record IndexEntry(Bytes key, Position position) implements Comparable<IndexEntry> {
 
   /// Sorts before all others.
-  static final IndexEntry FIRST = new IndexEntry(Bytes.EMPTY, Position.startOf(0));
+  public static final IndexEntry FIRST = new IndexEntry(Bytes.EMPTY, Position.startOf(0));
 
   @Override
   public int compareTo(IndexEntry other) {

@@ -200,7 +200,8 @@ final class WatchDispatcher {
     History history = pastChanges.history().get();
     long oldest = Math.min(recent.oldestRevision(previous), history.oldestChanges());
     // The recent changes differ between nodes, and must not hide a compaction.
-    return history.isOn() ? Math.max(oldest, history.compactions().oldestChanges()) : oldest;
+    return Math.max(
+        oldest, history.isOn() ? history.compactions().oldestChanges() : history.erasedBefore());
   }
 
   void add(Watcher watcher) {

@@ -61,6 +61,14 @@ public final class BackgroundDeletion {
     return file.resolveSibling(file.getFileName() + PortableFiles.GARBAGE_SUFFIX);
   }
 
+  /// Undoes [#retired(Path)]. Any other name is returned unchanged.
+  public static Path original(Path file) {
+    String name = String.valueOf(file.getFileName());
+    return isRetired(file)
+        ? file.resolveSibling(name.substring(0, name.lastIndexOf(PortableFiles.GARBAGE_SUFFIX)))
+        : file;
+  }
+
   /// Renames files, or deletes them if there is no background thread. When this method returns, no
   /// later start finds any of them; a crash before that may leave any of them.
   ///

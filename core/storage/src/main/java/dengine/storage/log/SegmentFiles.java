@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CancellationException;
@@ -54,6 +55,9 @@ public final class SegmentFiles {
 
   /// The number of files that the previous compaction dropped.
   private int droppedBefore;
+
+  /// Files with a lower number hold data that is being erased, so they are never reused.
+  private long firstClean;
 
   private final SegmentPreallocation<Spare> next =
       new SegmentPreallocation<>(
@@ -109,6 +113,40 @@ public final class SegmentFiles {
     }
   }
 
+  /// Prepares the file with this number from zeros, and deletes the files that wait to be reused.
+  /// The file is small, because writes wait for it.
+  ///
+  /// @return its capacity; empty if it would take the space of the file after it
+  OptionalInt prepareClean(long number) {
+    int capacity = capacity(1, 0);
+    try {
+      if (disk.freeBytes(directory) < (long) capacity + capacity(number + 1, 0)) {
+        return OptionalInt.empty();
+      }
+      Optional<Spare> prepared = next.take();
+      if (prepared.isPresent()) {
+        discard(prepared.get().file());
+      }
+      for (Path file = dropped.poll(); file != null; file = dropped.poll()) {
+        deletion.delete(file);
+      }
+      next.set(makeSpare(capacity));
+    } catch (StorageException.DiskFull full) {
+      return OptionalInt.empty();
+    } catch (IOException e) {
+      throw DiskErrors.of("preparing a log file", directory.resolve(SPARE), capacity, e);
+    }
+    firstClean = number;
+    return OptionalInt.of(capacity);
+  }
+
+  /// The files before the one of [#prepareClean], including those that await disposal.
+  List<Path> beforeClean() {
+    return DiskErrors.listOrThrow(disk, directory).stream()
+        .filter(file -> number(BackgroundDeletion.original(file)).orElse(firstClean) < firstClean)
+        .toList();
+  }
+
   /// Creates a log file. When this returns, the file, its header and its name are durable (rule
   /// D15).
   Segment create(Segment.Header header) {
@@ -141,6 +179,7 @@ public final class SegmentFiles {
       for (Segment segment : segments) {
         Path file = segment.path();
         if (dropped.size() + kept.size() < wanted
+            && segment.header().number() >= firstClean
             && segment.header().capacity() == options.segmentBytes()
             && disk.hasOneName(file)) {
           disk.rename(file, BackgroundDeletion.retired(file));

@@ -29,6 +29,11 @@ final class SegmentPreallocation<T> {
     }
   }
 
+  /// Sets a result that the caller has prepared itself. The previous one must have been taken.
+  void set(T result) {
+    task = CompletableFuture.completedFuture(result);
+  }
+
   /// Takes the result, and waits for it if necessary, ignoring interrupts; empty if no work was
   /// started.
   ///

@@ -1,5 +1,6 @@
 package dengine.storage.log;
 
+import dengine.engine.file.ErasableLog;
 import dengine.engine.file.WatchedFiles;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore.Identity;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /// A segmented write-ahead log: frames in files of fixed size, one frame per change. Each [#append]
@@ -31,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A write or a sync succeeds only if its file is still in the directory afterwards, so nothing is
 /// acknowledged that went to a deleted file.
-public final class SegmentedLogStore implements LogStore, WatchedFiles {
+public final class SegmentedLogStore implements LogStore, WatchedFiles, ErasableLog {
 
   private static final int FIRST_BATCH_BYTES = 4 << 10;
 
@@ -209,6 +211,25 @@ public final class SegmentedLogStore implements LogStore, WatchedFiles {
   }
 
   @Override
+  public Optional<Position> startCleanFile() {
+    Segment segment = activeSegment();
+    try {
+      requireLastWrite(segment);
+      OptionalInt capacity = files.prepareClean(segment.header().number() + 1);
+      return capacity.isEmpty()
+          ? Optional.empty()
+          : Optional.of(roll(segment, capacity.getAsInt()).header().start().last());
+    } catch (RuntimeException e) {
+      throw poison(e);
+    }
+  }
+
+  @Override
+  public List<Path> earlierFiles() {
+    return files.beforeClean();
+  }
+
+  @Override
   public void close() {
     if (closed) {
       return;
@@ -245,7 +266,7 @@ public final class SegmentedLogStore implements LogStore, WatchedFiles {
     Segment segment = current;
     if (!Segment.fits(end, size, segment.header().capacity())) {
       flush(segment);
-      segment = roll(segment, size);
+      segment = roll(segment, files.capacity(segment.header().number() + 1, size));
     }
     if (batch.remaining() < size) {
       growBatch(segment, size);
@@ -343,7 +364,7 @@ public final class SegmentedLogStore implements LogStore, WatchedFiles {
   /// Starts a new file (rule D15). The old file is durable before the new one exists, and the new
   /// one is durable before anything is written to it. Then the old one is sealed, so that recovery
   /// notices if the new one is missing.
-  private Segment roll(Segment old, int frameBytes) {
+  private Segment roll(Segment old, int capacity) {
     sync(old);
     long number = old.header().number() + 1;
     Segment.Start start =
@@ -354,7 +375,6 @@ public final class SegmentedLogStore implements LogStore, WatchedFiles {
             state.last(),
             reader.lastTime(state, index),
             state.released());
-    int capacity = files.capacity(number, frameBytes);
     Segment next = files.create(Segment.Header.of(owner, number, capacity, start, end));
     index.add(next);
     writeMark(FrameHeader.SEAL, old, end);

@@ -1,6 +1,7 @@
 package dengine.storage.snapshot;
 
 import dengine.engine.file.DiscardableSnapshots;
+import dengine.engine.file.ErasableSnapshots;
 import dengine.engine.file.WatchedFiles;
 import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.SnapshotPart;
@@ -20,6 +21,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 /// Keeps the snapshots of a node in the data directory, each as one file or as a manifest with
 /// parts. Several threads use the store; the monitor guards its lists, and no state is read or
 /// written under it.
-public final class FileSnapshotStore implements SnapshotStore, WatchedFiles, DiscardableSnapshots {
+public final class FileSnapshotStore
+    implements SnapshotStore, WatchedFiles, DiscardableSnapshots, ErasableSnapshots {
 
   private final Disk disk;
   private final Path directory;
@@ -325,6 +328,48 @@ public final class FileSnapshotStore implements SnapshotStore, WatchedFiles, Dis
     delete(files.reversed());
     if (!files.isEmpty()) { // only then are all earlier deletions known to be durable
       releasePartsBefore(oldest);
+    }
+  }
+
+  @Override
+  public List<Path> deleteUnlisted() {
+    inbox.dropAll();
+    deletion.drain();
+    Set<Path> retained = new HashSet<>();
+    synchronized (this) {
+      for (Position position : finished.keySet()) {
+        retained.add(path(position));
+        partsOnDisk.getOrDefault(position, List.of()).forEach(it -> retained.add(parts.path(it)));
+      }
+    }
+    try {
+      List<Path> unlisted =
+          disk.list(directory).stream()
+              .filter(file -> SnapshotNames.isOfSnapshot(BackgroundDeletion.original(file)))
+              .filter(file -> !retained.contains(file))
+              .toList();
+      disk.forceDirectory(directory);
+      return unlisted;
+    } catch (IOException e) {
+      throw DiskErrors.of("delete", directory, 0, e);
+    }
+  }
+
+  @Override
+  public List<Path> otherStates() {
+    return DiskErrors.listOrThrow(disk, directory).stream()
+        .filter(it -> SnapshotNames.isSetAside(BackgroundDeletion.original(it)) || hasState(it))
+        .toList();
+  }
+
+  /// Whether this is a data directory, or the directory of a RocksDB store.
+  private boolean hasState(Path candidate) {
+    try {
+      List<Path> files = disk.list(candidate);
+      return files.contains(candidate.resolve("STATE"))
+          || files.contains(candidate.resolve("IDENTITY"));
+    } catch (IOException noDirectory) {
+      return false;
     }
   }
 

@@ -216,6 +216,16 @@ final class SnapshotInbox {
     }
   }
 
+  /// Deletes all that an interrupted transfer has left, unless another one is running.
+  synchronized void dropAll() {
+    if (!receiving) {
+      DiskErrors.listOrThrow(disk, directory).stream()
+          .filter(SnapshotNames::isPartial)
+          .forEach(file -> DiskErrors.deleteAfter(disk, file));
+      setPending(null);
+    }
+  }
+
   /// Deletes the evidence of a wrong state rather than let it block the repair.
   private void requireSpace(Path path, long bytes) {
     try {

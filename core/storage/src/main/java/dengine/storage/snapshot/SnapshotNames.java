@@ -29,6 +29,8 @@ public final class SnapshotNames {
   private static final Pattern PART =
       Pattern.compile("part-([0-9a-f]{8}-\\d{1,19}-.+\\.(dat|part)|\\d{1,19}\\.tmp)");
 
+  private static final Pattern SET_ASIDE = Pattern.compile(".*\\.snap\\b.*|log-\\d{20}\\.seg.+");
+
   /// The copy of a state that was found to be wrong. It has the format of a snapshot.
   static final String EVIDENCE = "evidence.snap";
 
@@ -106,6 +108,16 @@ public final class SnapshotNames {
         || isPart(file)
         || isPartial(file)
         || name(file).equals(EVIDENCE);
+  }
+
+  /// Whether this is a snapshot or a part of one, finished or not.
+  static boolean isOfSnapshot(Path file) {
+    return (holdsState(file) && !name(file).equals(EVIDENCE)) || isWriting(file);
+  }
+
+  /// Whether this looks like a snapshot or a log file, but has a name that no node reads.
+  static boolean isSetAside(Path file) {
+    return !isOfSnapshot(file) && SET_ASIDE.matcher(name(file)).matches();
   }
 
   /// The finished snapshots among these files, newest first.

@@ -8,6 +8,7 @@ import dengine.proto.cluster.ClusterManagementServiceGrpc;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.AuthGrpc;
 import dengine.proto.v1.DataToolsGrpc;
+import dengine.proto.v1.ErasureGrpc;
 import dengine.proto.v1.LifecycleGrpc;
 import dengine.proto.v1.ServiceGrpc;
 import dengine.proto.v1.ServiceToolsGrpc;
@@ -17,6 +18,7 @@ import io.grpc.MethodDescriptor;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /// The permission that a method requires while authentication is enabled. Key permissions are
 /// checked where the keys are read and written.
@@ -83,8 +85,8 @@ public record MethodPermission(Level level, boolean peers) {
         AdminGrpc.getUpgradeMethod(),
         AuthGrpc.getListUsersMethod(),
         AuthGrpc.getChangeUsersMethod());
-    DataToolsGrpc.getServiceDescriptor()
-        .getMethods()
+    Stream.of(DataToolsGrpc.getServiceDescriptor(), ErasureGrpc.getServiceDescriptor())
+        .flatMap(service -> service.getMethods().stream())
         .forEach(method -> put(Level.ADMINISTRATOR, false, method));
   }
 

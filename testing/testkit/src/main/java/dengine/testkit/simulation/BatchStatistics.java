@@ -30,6 +30,7 @@ final class BatchStatistics {
           "joint configuration left by another leader",
           "KEEP of a leased key through a follower",
           "KEEP of a leased key while a member is down",
+          "deleted data erased from a disk",
           "largest command replicated",
           "leader drained",
           "leader gave away its own vote",

@@ -1,6 +1,7 @@
 package dengine.testkit.simulation.disk;
 
 import dengine.engine.file.DiscardableSnapshots;
+import dengine.engine.file.ErasableSnapshots;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
@@ -22,7 +23,8 @@ import java.util.function.UnaryOperator;
 
 /// Records a node's snapshots, for comparison with those recovered after a crash. A finished
 /// snapshot must exist unless newer ones replaced it, and no unknown snapshot may appear.
-public final class ExpectedSnapshots implements SnapshotStore, DiscardableSnapshots {
+public final class ExpectedSnapshots
+    implements SnapshotStore, DiscardableSnapshots, ErasableSnapshots {
 
   private final SnapshotStore inner;
 
@@ -93,6 +95,16 @@ public final class ExpectedSnapshots implements SnapshotStore, DiscardableSnapsh
   @Override
   public Optional<SnapshotPoint> discarded() {
     return inner instanceof DiscardableSnapshots store ? store.discarded() : Optional.empty();
+  }
+
+  @Override
+  public List<Path> deleteUnlisted() {
+    return ((ErasableSnapshots) inner).deleteUnlisted();
+  }
+
+  @Override
+  public List<Path> otherStates() {
+    return ((ErasableSnapshots) inner).otherStates();
   }
 
   /// Whether a snapshot is open. It keeps its parts even after it has been deleted.

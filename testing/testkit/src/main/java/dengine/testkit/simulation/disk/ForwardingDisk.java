@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Optional;
 
 /// A disk that delegates every call. An injected bug overrides some of them.
-abstract class ForwardingDisk implements Disk {
+public abstract class ForwardingDisk implements Disk {
 
   final Disk inner;
 
-  ForwardingDisk(Disk inner) {
+  protected ForwardingDisk(Disk inner) {
     this.inner = inner;
   }
 

@@ -1,5 +1,6 @@
 package dengine.testkit.simulation.disk;
 
+import dengine.engine.file.ErasableLog;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.SnapshotStore;
@@ -7,10 +8,12 @@ import dengine.engine.spi.StorageEngine;
 import dengine.raft.Effect;
 import dengine.raft.Entry;
 import dengine.raft.Position;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /// A storage engine that wraps the log and delegates everything else.
-public abstract class ForwardingStorage implements StorageEngine, LogStore {
+public abstract class ForwardingStorage implements StorageEngine, LogStore, ErasableLog {
 
   private final StorageEngine engine;
 
@@ -60,6 +63,16 @@ public abstract class ForwardingStorage implements StorageEngine, LogStore {
   @Override
   public void compact(Position upTo) {
     inner.compact(upTo);
+  }
+
+  @Override
+  public Optional<Position> startCleanFile() {
+    return ((ErasableLog) inner).startCleanFile();
+  }
+
+  @Override
+  public List<Path> earlierFiles() {
+    return ((ErasableLog) inner).earlierFiles();
   }
 
   @Override

@@ -17,8 +17,10 @@ import dengine.testkit.simulation.scenario.FaultKind;
 import dengine.testkit.storage.SimulatedDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
@@ -106,6 +108,18 @@ public final class MachineDisk {
   /// What the disk would hold if everything that is not safe were lost now.
   SimulatedDisk platter() {
     return machine.parameters().losesPower() ? disk.afterPowerCut(choice -> 0) : disk.afterKill();
+  }
+
+  /// The files that contain a text now, or would after a power cut.
+  public List<Path> filesWith(String text) {
+    List<Path> found = new ArrayList<>();
+    for (SimulatedDisk copy : List.of(disk.afterKill(), disk.afterPowerCut(choice -> 0))) {
+      copy.files().stream()
+          .filter(
+              file -> new String(copy.content(file), StandardCharsets.ISO_8859_1).contains(text))
+          .forEach(found::add);
+    }
+    return found;
   }
 
   /// Opens a copy of the disk as a new process would.

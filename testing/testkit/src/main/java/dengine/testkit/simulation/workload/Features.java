@@ -32,6 +32,7 @@ import java.util.random.RandomGenerator;
 /// @param restore whether a new cluster is restored from a backup after the run
 /// @param mixedBackups whether one member of that cluster gets another backup
 /// @param history the bounds of the history, if nodes keep one from the start
+/// @param erasures whether [Erasures] runs
 record Features(
     boolean model,
     boolean roles,
@@ -40,7 +41,8 @@ record Features(
     boolean rollingRestart,
     boolean restore,
     boolean mixedBackups,
-    Optional<VersionHistory.Bounds> history) {
+    Optional<VersionHistory.Bounds> history,
+    boolean erasures) {
 
   /// Above the largest command of the other workloads, and the largest batch of entries.
   private static final int MIN_COMMAND_LIMIT = 600;
@@ -79,7 +81,8 @@ record Features(
                 ? random.nextInt(4) > 0
                 : bug.isAboutHistory() || bug.isAboutParts())
             ? Optional.of(bounds(random, parameters))
-            : Optional.empty());
+            : Optional.empty(),
+        pick(bug, random, 4));
   }
 
   /// Bounds that are reached often. Any of the three may be the tightest.

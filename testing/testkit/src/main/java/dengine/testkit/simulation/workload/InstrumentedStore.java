@@ -11,6 +11,7 @@ import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Transaction;
 import dengine.api.Values;
+import dengine.engine.file.ErasedState;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.MemoryBudget;
 import dengine.kv.Command;
@@ -46,6 +47,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -444,6 +446,11 @@ final class InstrumentedStore implements KeyValueStore {
   @Override
   public Page scan(Scan scan) {
     return honest.scan(scan);
+  }
+
+  @Override
+  public ErasedState erase(long revision, Duration patience, Runnable takeSnapshot) {
+    return honest.erase(revision, patience, takeSnapshot);
   }
 
   @Override

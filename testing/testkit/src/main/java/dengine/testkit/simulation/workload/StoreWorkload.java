@@ -126,6 +126,9 @@ public final class StoreWorkload implements SystemUnderTest.Workload {
     if (features.history().isPresent()) {
       activities.add(new HistoricalReads(cluster, ledger.history()));
     }
+    if (features.erasures()) {
+      activities.add(new Erasures(cluster));
+    }
     roles.ifPresent(activities::add);
     greedy.ifPresent(activities::add);
     features.maxCommandBytes().ifPresent(max -> activities.add(new LargeWrites(cluster, max)));

@@ -1,0 +1,7 @@
+/// The command `dengine erase`.
+@ApiStatus.Internal
+@NullMarked
+package dengine.cli.erase;
+
+import org.jetbrains.annotations.ApiStatus;
+import org.jspecify.annotations.NullMarked;

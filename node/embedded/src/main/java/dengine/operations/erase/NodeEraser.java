@@ -1,0 +1,149 @@
+package dengine.operations.erase;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dengine.api.ClusterUnavailableException;
+import dengine.engine.Node;
+import dengine.engine.file.ErasedState;
+import dengine.grpc.call.WireError;
+import dengine.grpc.service.ErasureRpcs;
+import dengine.grpc.service.ReplicatedService;
+import dengine.kv.KeyValueStore;
+import dengine.kv.command.CommandEncoder;
+import dengine.proto.v1.EraseFilesResponse;
+import dengine.proto.v1.PurgeResponse;
+import dengine.proto.v1.ServiceInfo;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/// A node's part in `dengine erase`. Thread-safe.
+public final class NodeEraser implements ErasureRpcs.Eraser {
+  private static final System.Logger LOG = System.getLogger(NodeEraser.class.getName());
+  private static final String OWN_MACHINE =
+      "the cluster runs a service with plain fields or a custom state machine, which keeps its"
+          + " stored results, its retained events and any files of its own";
+
+  private final Node node;
+  private final Optional<KeyValueStore> store;
+  private final Function<Duration, CompletableFuture<List<String>>> purgeTables;
+  private final List<ReplicatedService> services;
+  private final Supplier<List<String>> copies;
+
+  /// @param store empty for a replica
+  /// @param purgeTables drops old results and consumed events, and says what it had to keep
+  /// @param services those whose timers are reported
+  /// @param copies see [OutsideCopies]; may wait for the disk
+  public NodeEraser(
+      Node node,
+      Optional<KeyValueStore> store,
+      Function<Duration, CompletableFuture<List<String>>> purgeTables,
+      List<ReplicatedService> services,
+      Supplier<List<String>> copies) {
+    this.node = node;
+    this.store = store;
+    this.purgeTables = purgeTables;
+    this.services = services;
+    this.copies = copies;
+  }
+
+  @Override
+  public CompletableFuture<PurgeResponse> purge(Duration patience) {
+    var response = PurgeResponse.newBuilder();
+    return currentIndex(patience)
+        .thenComposeAsync(unused -> purgeServices(patience), node::executeCallback)
+        .thenAccept(response::addAllRemaining)
+        .thenCompose(unused -> currentIndex(patience))
+        .thenCompose(
+            index -> store.isEmpty() ? completedFuture(index) : dropHistory(index, patience))
+        .handleAsync(
+            (index, failure) -> {
+              if (failure != null) {
+                throw new ClusterUnavailableException(
+                    "the history could not be dropped: " + WireError.unwrap(failure).getMessage());
+              }
+              return response.setIndex(index).putAllPendingTimers(pendingTimers()).build();
+            },
+            node::executeCallback);
+  }
+
+  private Map<String, Long> pendingTimers() {
+    return services.stream()
+        .map(service -> service.inspector().describe())
+        .filter(service -> service.getTimers() > 0)
+        .collect(Collectors.toMap(ServiceInfo::getName, ServiceInfo::getTimers));
+  }
+
+  /// An index that this node has applied, and that covers every write acknowledged so far.
+  private CompletableFuture<Long> currentIndex(Duration patience) {
+    return node.read(true, node::appliedIndex, node::execute, patience);
+  }
+
+  private CompletableFuture<List<String>> purgeServices(Duration patience) {
+    if (store.isEmpty()) {
+      return completedFuture(List.of(OWN_MACHINE));
+    }
+    return purgeTables
+        .apply(patience)
+        .exceptionally(
+            why ->
+                List.of(
+                    "the services keep their results and events: "
+                        + WireError.unwrap(why).getMessage()));
+  }
+
+  /// Unlike a client's compaction, the automatic form drops the changes of the revision itself too.
+  private CompletableFuture<Long> dropHistory(long revision, Duration patience) {
+    CompletableFuture<Long> index = new CompletableFuture<>();
+    node.proposeViaLeader(
+        CommandEncoder.PLAIN.compact(revision, true),
+        patience,
+        (result, failure) -> {
+          if (result instanceof Long applied) {
+            index.complete(applied);
+          } else {
+            index.completeExceptionally(
+                failure != null ? failure : new IllegalStateException("the store says " + result));
+          }
+        });
+    return index;
+  }
+
+  @Override
+  public CompletableFuture<EraseFilesResponse> eraseFiles(long index, Duration patience) {
+    Supplier<CompletableFuture<ErasedState>> eraseState =
+        () ->
+            CompletableFuture.supplyAsync(() -> eraseStore(index, patience), node::executeCallback);
+    return node.services()
+        .erase(index, patience, eraseState)
+        .thenApplyAsync(remaining -> report(index, remaining), node::executeCallback);
+  }
+
+  private ErasedState eraseStore(long index, Duration patience) {
+    return store
+        .map(it -> it.erase(index, patience, () -> node.snapshot().join()))
+        .orElseGet(ErasedState::leaving);
+  }
+
+  private EraseFilesResponse report(long index, List<String> remaining) {
+    if (remaining.isEmpty()) {
+      LOG.log(Level.INFO, () -> "node=%d event=erased index=%d".formatted(node.id(), index));
+    } else {
+      LOG.log(
+          Level.WARNING,
+          () ->
+              "node=%d event=erase-incomplete index=%d detail=\"%s\""
+                  .formatted(node.id(), index, String.join("; ", remaining)));
+    }
+    return EraseFilesResponse.newBuilder()
+        .addAllRemaining(remaining)
+        .addAllCopies(copies.get())
+        .build();
+  }
+}

@@ -1,0 +1,116 @@
+package dengine.testkit.simulation.workload;
+
+import dengine.api.AsyncClient;
+import dengine.api.Bytes;
+import dengine.embedded.EmbeddedEngine;
+import dengine.operations.erase.NodeEraser;
+import dengine.testkit.simulation.machine.SimulatedCluster;
+import dengine.testkit.simulation.machine.SimulatedMachine;
+import dengine.testkit.simulation.scenario.FaultKind;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
+
+/// Writes and deletes a secret, and erases it on every node, some of which crash meanwhile. A node
+/// that reports success must not have the secret in any file, not even after a power cut. The other
+/// checks of the run show that erasing costs no acknowledged data.
+final class Erasures implements Activity {
+  private static final int VISITS_PER_ERASURE = 16;
+
+  /// About as many calls as an erasure makes to the disk.
+  private static final int DISK_CALLS = 60;
+
+  private final SimulatedCluster cluster;
+  private final RandomGenerator random;
+  private final LeaderVisits visits;
+  private final Duration patience;
+  private boolean running = true;
+  private int secrets;
+
+  Erasures(SimulatedCluster cluster) {
+    this.cluster = cluster;
+    this.random = new SplittableRandom(~cluster.plan().seed() * 83);
+    this.visits = new LeaderVisits(cluster, random, this::act);
+    this.patience = cluster.parameters().deadline();
+  }
+
+  @Override
+  public void begin() {
+    visits.begin();
+  }
+
+  @Override
+  public void end() {
+    running = false;
+    visits.end();
+  }
+
+  private void act(EmbeddedEngine leader) {
+    if (random.nextInt(VISITS_PER_ERASURE) > 0) {
+      return;
+    }
+    String secret = "secret-" + ++secrets + ".";
+    Bytes key = Bytes.of("/erased/" + secret);
+    AsyncClient client = leader.client().async();
+    var unused =
+        client
+            .put(key, Bytes.of(secret))
+            .thenCompose(written -> client.delete(key))
+            .thenCompose(deleted -> eraser(leader).purge(patience))
+            .thenAccept(purged -> eraseEverywhere(secret, purged.getIndex()));
+  }
+
+  private static NodeEraser eraser(EmbeddedEngine engine) {
+    return new NodeEraser(
+        engine.node(),
+        Optional.of(engine.store()),
+        unused -> CompletableFuture.completedFuture(List.of()),
+        List.of(),
+        List::of);
+  }
+
+  private void eraseEverywhere(String secret, long index) {
+    for (SimulatedMachine machine : cluster.machines().values()) {
+      cluster
+          .scheduler()
+          .in(
+              1 + random.nextLong(cluster.parameters().electionTimeout()),
+              () -> LeaderVisits.on(machine, engine -> erase(machine, engine, secret, index)));
+    }
+  }
+
+  private void erase(SimulatedMachine machine, EmbeddedEngine engine, String secret, long index) {
+    if (!running) {
+      return;
+    }
+    boolean wasOnDisk = !machine.disk().filesWith(secret).isEmpty();
+    if (cluster.plan().has(FaultKind.POWER_CUTS) && random.nextInt(8) == 0) {
+      machine.disk().crashAt(random.nextInt(DISK_CALLS));
+    }
+    var unused =
+        eraser(engine)
+            .eraseFiles(index, patience)
+            .thenAccept(
+                report -> {
+                  boolean isComplete = report.getRemainingCount() == 0;
+                  List<Path> files = machine.disk().filesWith(secret);
+                  cluster.coverage().hitIf(!isComplete, "erasure incomplete");
+                  cluster
+                      .coverage()
+                      .hitIf(isComplete && wasOnDisk, "deleted data erased from a disk");
+                  cluster
+                      .checker()
+                      .check(
+                          !isComplete || files.isEmpty(),
+                          machine,
+                          "erasing left " + secret + " in " + files);
+                });
+  }
+
+  @Override
+  public void judge() {}
+}
