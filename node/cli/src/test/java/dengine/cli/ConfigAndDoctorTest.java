@@ -186,6 +186,7 @@ final class ConfigAndDoctorTest {
             "",
             List.of(configWarnings),
             Optional.empty(),
+            List.of(),
             List.of());
     shell.reports.add(
         new NodeReport.Reachable(

@@ -80,7 +80,11 @@ public final class Shell implements Connector {
   }
 
   public int run(String... arguments) {
-    ByteArrayOutputStream stdout = new ByteArrayOutputStream();
+    return runInto(new ByteArrayOutputStream(), arguments);
+  }
+
+  /// Like [#run], with a standard output that the test controls.
+  public int runInto(ByteArrayOutputStream stdout, String... arguments) {
     ByteArrayOutputStream stderr = new ByteArrayOutputStream();
     int code =
         Cli.run(

@@ -34,6 +34,7 @@ import dengine.machine.service.ServiceTypes;
 import dengine.machine.session.MachineName;
 import dengine.operations.Operations;
 import dengine.operations.console.StoreAccess;
+import dengine.operations.tools.StoreInspector;
 import dengine.server.config.ServerConfig;
 import dengine.storage.StorageOptions;
 import dengine.tables.SchemaGuard;
@@ -74,6 +75,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   private final StoreService service;
   private final EmbeddedClient client;
   private final TableServices tables;
+  private final StoreInspector storedServices;
   private final List<ReplicatedService> remoteCallers;
 
   EmbeddedEngine(
@@ -106,7 +108,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
     ReleaseMarker.writeWhenNeeded(node, store);
     HistoryRetention.start(node, store.history());
     this.tables = services.start(host, store, new NodeReads(node, errors));
-    this.remoteCallers = services.remoteCallers(host, tables);
+    this.storedServices = services.inspector(host, service);
+    this.remoteCallers = services.remoteCallers(host, tables, storedServices);
   }
 
   private EmbeddedClient client(Runnable onClose) {
@@ -119,6 +122,11 @@ public final class EmbeddedEngine extends EmbeddedNode {
   Optional<StoreAccess> keys() {
     CallerAware users = client(host().shutdown()::close);
     return Optional.of(new StoreAccess(service, store(), users, config().deadline()));
+  }
+
+  @Override
+  Optional<StoreInspector> storedServices() {
+    return Optional.of(storedServices);
   }
 
   @Override

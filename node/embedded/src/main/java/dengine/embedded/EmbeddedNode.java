@@ -13,6 +13,7 @@ import dengine.machine.service.ServiceTypes;
 import dengine.operations.ShutdownHook;
 import dengine.operations.console.StoreAccess;
 import dengine.operations.http.HttpEndpoints;
+import dengine.operations.tools.StoreInspector;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -43,6 +44,11 @@ public abstract class EmbeddedNode implements AutoCloseable {
   /// What the node's ports need to serve keys; empty for another state machine. It must not refer
   /// to this object, or its loss would never be noticed.
   Optional<StoreAccess> keys() {
+    return Optional.empty();
+  }
+
+  /// Like [#keys], for the services in its store, whether it runs them or not.
+  Optional<StoreInspector> storedServices() {
     return Optional.empty();
   }
 

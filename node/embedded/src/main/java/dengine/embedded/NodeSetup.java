@@ -216,6 +216,7 @@ final class NodeSetup {
             started.admin(),
             started.lifecycle(),
             started.keys(),
+            started.storedServices(),
             started.remoteCallers(),
             started.serviceTypes(),
             started instanceof EmbeddedEngine engine

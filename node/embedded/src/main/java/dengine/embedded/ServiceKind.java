@@ -14,6 +14,7 @@ import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceTypes;
 import dengine.machine.service.ServiceWorker;
 import dengine.machine.typed.TypedAdapter;
+import dengine.operations.tools.Inspector;
 
 /// Sets up a [ServiceReplica] during startup: a replica of a [ServiceMachine], and its worker.
 final class ServiceKind<S, E> implements NodeSetup.Kind<ServiceReplica<S, E>> {
@@ -54,7 +55,10 @@ final class ServiceKind<S, E> implements NodeSetup.Kind<ServiceReplica<S, E>> {
     worker.start();
     var service = new PlainFieldService<>(inner, types, monitor, worker);
     return new ServiceReplica<>(
-        host, service, new RemoteCallers(service, host.node(), host.cluster(), setup.execution));
+        host,
+        service,
+        new RemoteCallers(
+            service, new Inspector(service), host.node(), host.cluster(), setup.execution));
   }
 
   private static EventCursor.Feed feed(TypedAdapter<? extends ServiceMachine<?, ?>, ?> machine) {

@@ -8,11 +8,14 @@ import dengine.grpc.service.ReplicatedService;
 import dengine.kv.KeyValueStore;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.request.RequestContext;
+import dengine.kv.request.RequestService;
 import dengine.kv.rows.RowSpace;
 import dengine.kv.rows.RowView;
 import dengine.machine.Service;
+import dengine.operations.tools.StoreInspector;
 import dengine.tables.Reads;
 import dengine.tables.SchemaGuard;
+import dengine.tables.StoredServices;
 import dengine.tables.TableServices;
 import dengine.tables.runner.Definition;
 import java.nio.file.Path;
@@ -30,6 +33,7 @@ final class TableSetup {
   private final NodeSetup setup;
   private final List<Definition<?, ?>> definitions = new ArrayList<>();
   private @Nullable SchemaGuard schemas;
+  private @Nullable StoredServices stored;
   TableServices.Tuning tuning = TableServices.Tuning.STANDARD;
 
   TableSetup(NodeSetup setup) {
@@ -73,6 +77,7 @@ final class TableSetup {
             traits(),
             tuning);
     var services = new TableServices(definitions, Objects.requireNonNull(schemas), parts);
+    stored = new StoredServices(parts, services.all());
     services.start(store);
     host.operations().closeBeforeNode(services::drain);
     return services;
@@ -101,10 +106,22 @@ final class TableSetup {
     return ofQuery;
   }
 
-  List<ReplicatedService> remoteCallers(NodeHost host, TableServices services) {
+  /// Only after [#start].
+  StoreInspector inspector(NodeHost host, RequestService requests) {
+    return new StoreInspector(Objects.requireNonNull(stored), requests, host.cluster()::leader);
+  }
+
+  List<ReplicatedService> remoteCallers(
+      NodeHost host, TableServices services, StoreInspector tools) {
     return services.all().stream()
         .<ReplicatedService>map(
-            service -> new RemoteCallers(service, host.node(), host.cluster(), setup.execution))
+            service ->
+                new RemoteCallers(
+                    service,
+                    tools.inspector(service.types().name()),
+                    host.node(),
+                    host.cluster(),
+                    setup.execution))
         .toList();
   }
 }

@@ -30,6 +30,7 @@ import dengine.operations.erase.OutsideCopies;
 import dengine.operations.http.HttpEndpoints;
 import dengine.operations.http.HttpReply;
 import dengine.operations.tools.NodeDataEditor;
+import dengine.operations.tools.StoreInspector;
 import dengine.proto.v1.StatusResponse;
 import dengine.server.config.ClusterMember;
 import dengine.server.config.ServerConfig;
@@ -58,6 +59,7 @@ public final class Operations {
   /// A running node.
   ///
   /// @param keys empty for a replica
+  /// @param stored empty for a replica
   /// @param services the one of a replica, or those whose tables are in the store
   /// @param serviceTypes of those services
   /// @param port empty if the node has no address, or the application supplied its transport
@@ -69,6 +71,7 @@ public final class Operations {
       Admin admin,
       Lifecycle lifecycle,
       Optional<StoreAccess> keys,
+      Optional<StoreInspector> stored,
       List<ReplicatedService> services,
       List<ServiceTypes<?, ?>> serviceTypes,
       Optional<TableServices> tables,
@@ -154,7 +157,11 @@ public final class Operations {
     }
     running.port().ifPresent(port -> serveGrpc(running, port));
     running.port().ifPresent(port -> serveDataTools(running, port));
-    if (!running.services().isEmpty()) {
+    running
+        .port()
+        .ifPresent(port -> running.stored().ifPresent(it -> port.addToStatus(it::status)));
+    if (!running.services().isEmpty()
+        || (running.stored().isPresent() && settings.serviceTools())) {
       serveServices(running);
     }
     if (http != null) {
@@ -258,7 +265,9 @@ public final class Operations {
   private void serveServices(Subject running) {
     CallerAware users = running.keys().map(StoreAccess::users).orElse(null);
     if (settings.serviceTools() || settings.serviceApi()) {
-      gateway = new ServiceGateway(running.services(), users, running.options());
+      gateway =
+          new ServiceGateway(
+              running.services(), running.stored().orElse(null), users, running.options());
       beforeNode.push(gateway);
     }
     if (running.port().isEmpty()) {
@@ -310,7 +319,7 @@ public final class Operations {
                 .port()
                 .map(GrpcTransport::passwords)
                 .orElseGet(() -> new PasswordAuthenticator(System::nanoTime)));
-    if (gateway != null && settings.serviceApi()) {
+    if (gateway != null && settings.serviceApi() && !running.services().isEmpty()) {
       ServiceApi.register(
           new ServiceApi.Port(routes, gateway, callers, users, tls.clientCertificates()),
           running.serviceTypes());

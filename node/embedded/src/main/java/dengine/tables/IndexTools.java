@@ -2,10 +2,10 @@ package dengine.tables;
 
 import dengine.api.InvalidRequestException;
 import dengine.api.RejectedException;
-import dengine.engine.Node;
 import dengine.engine.spi.StorageException;
 import dengine.kv.request.Futures;
 import dengine.machine.service.Outcome;
+import dengine.tables.browse.TableBrowser;
 import dengine.tables.index.DeclaredIndex;
 import dengine.tables.index.IndexCatalog;
 import dengine.tables.index.IndexRequest;
@@ -13,7 +13,6 @@ import dengine.tables.index.IndexSize;
 import dengine.tables.index.IndexSpec;
 import dengine.tables.index.StoredIndex;
 import dengine.tables.runner.Payload;
-import dengine.tables.schema.TableType;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexAudit;
 import dengine.tables.state.IndexGate;
@@ -22,7 +21,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -46,57 +44,63 @@ public final class IndexTools {
       boolean isDeclared,
       String obstacle) {}
 
-  private final TableService<?, ?> service;
-  private final IndexGate gate;
-  private final Node node;
+  private final StoredService service;
+  private final @Nullable IndexGate gate;
 
-  IndexTools(TableService<?, ?> service, IndexGate gate, Node node) {
+  /// @param gate null unless this node runs the service
+  IndexTools(StoredService service, @Nullable IndexGate gate) {
     this.service = service;
     this.gate = gate;
-    this.node = node;
   }
 
-  /// The stored indexes, and then those that are only declared. May wait for the disk.
-  public List<Status> list() {
-    return service.stored(
-        reader -> {
-          CallRows rows = CallRows.ofQuery(reader);
-          IndexCatalog catalog = gate.catalog(rows);
-          List<Status> all = new ArrayList<>();
-          catalog.indexes().forEach(index -> all.add(status(rows, index.spec(), index)));
-          gate.declared().all().stream()
-              .filter(index -> catalog.find(index.spec()) == null)
-              .forEach(index -> all.add(status(rows, index.spec(), null)));
-          return all;
-        });
+  /// The stored indexes, and then those that are only declared.
+  public List<Status> list(TableBrowser tables) {
+    return list(tables, gate);
   }
 
-  private Status status(CallRows rows, IndexSpec spec, @Nullable StoredIndex stored) {
-    DeclaredIndex declared = gate.declared().find(spec);
+  /// The same for any store.
+  ///
+  /// @param gate null if there is no release that could declare indexes
+  public static List<Status> list(TableBrowser tables, @Nullable IndexGate gate) {
+    IndexCatalog catalog = catalog(tables);
+    List<Status> all = new ArrayList<>();
+    catalog.indexes().forEach(index -> all.add(status(tables, gate, index.spec(), index)));
+    if (gate != null) {
+      gate.declared().all().stream()
+          .filter(index -> catalog.find(index.spec()) == null)
+          .forEach(index -> all.add(status(tables, gate, index.spec(), null)));
+    }
+    return all;
+  }
+
+  private static IndexCatalog catalog(TableBrowser tables) {
+    return IndexCatalog.decode(tables.reader().get(Keys.of(Keys.CATALOG)));
+  }
+
+  private static Status status(
+      TableBrowser tables, @Nullable IndexGate gate, IndexSpec spec, @Nullable StoredIndex stored) {
+    CallRows rows = CallRows.ofQuery(tables.reader());
+    DeclaredIndex declared = gate == null ? null : gate.declared().find(spec);
     return new Status(
-        gate.declared().nameOf(spec),
-        tableOf(spec),
+        nameOf(spec, gate),
+        tables.nameOf(spec.table()),
         stored,
         stored == null ? IndexSize.ZERO : rows.sizeOf(stored),
         rows.size(Keys.sizeOf(spec.table())),
         declared != null,
-        declared == null || (stored != null && gate.admits(declared, stored))
+        gate == null || declared == null || (stored != null && gate.admits(declared, stored))
             ? ""
             : gate.obstacleTo(declared).message());
   }
 
-  private String tableOf(IndexSpec spec) {
-    return service.definition().state().type().tables().stream()
-        .filter(table -> table.storedName().equals(spec.table()))
-        .map(TableType::name)
-        .findAny()
-        .orElse(spec.table());
+  private static String nameOf(IndexSpec spec, @Nullable IndexGate gate) {
+    return gate == null ? spec.name() : gate.declared().nameOf(spec);
   }
 
   /// A counter's sum over all indexes, for a gauge. It is NaN while the store cannot be read.
   public double total(ToLongFunction<IndexSize> counter) {
     try {
-      return (double) list().stream().map(Status::size).mapToLong(counter).sum();
+      return (double) service.read(this::list).stream().map(Status::size).mapToLong(counter).sum();
     } catch (RejectedException | StorageException unavailable) {
       return Double.NaN;
     }
@@ -104,34 +108,37 @@ public final class IndexTools {
 
   /// Reads [IndexAudit#problems], as a linearizable query.
   public CompletableFuture<List<String>> problems(String table, int id, Duration deadline) {
-    return read(rows -> new IndexAudit(rows, find(rows, table, id)).problems(), deadline);
+    return service.readCurrent(rows -> audit(rows, find(rows, table, id)).problems(), deadline);
   }
 
   /// Runs one page of [IndexAudit#verify], as a linearizable query.
   public CompletableFuture<IndexAudit.Verified> verify(
       String table, int id, byte[] from, Duration deadline) {
-    return read(
+    return service.readCurrent(
         rows -> {
           StoredIndex index = find(rows, table, id);
           if (!index.isComplete()) {
             throw refusal(index, "does not have all rows, so it cannot be verified now");
           }
-          return new IndexAudit(rows, index).verify(from);
+          return audit(rows, index).verify(from);
         },
         deadline);
   }
 
-  /// Starts to delete an index, and returns whether a member may have it built again.
+  /// Starts to delete an index, and returns whether a member may have it built again. Only on a
+  /// node that runs the service.
   ///
   /// @param rebuild whether the operator expects that
   public CompletableFuture<Boolean> drop(String name, int id, boolean rebuild, Duration deadline) {
+    TableService<?, ?> running = service.running().orElseThrow();
     return Futures.then(
-        read(rows -> find(rows, id, spec -> gate.declared().nameOf(spec).equals(name)), deadline),
+        service.readCurrent(
+            rows -> find(rows, id, spec -> nameOf(spec, gate).equals(name)), deadline),
         index -> {
-          boolean isDeclared = mayBeDeclared(index.spec());
+          boolean isDeclared = mayBeDeclared(running.types().name(), index.spec());
           requireIntended(index, isDeclared, rebuild);
           return Futures.map(
-              service.submit(new Payload.OfIndex(new IndexRequest.Drop(id)), deadline),
+              running.submit(new Payload.OfIndex(new IndexRequest.Drop(id)), deadline),
               outcome -> {
                 if (outcome instanceof Outcome.Rejected why) {
                   throw new InvalidRequestException(why.message());
@@ -141,9 +148,9 @@ public final class IndexTools {
         });
   }
 
-  private boolean mayBeDeclared(IndexSpec spec) {
-    return gate.declared().find(spec) != null
-        || node.services().anyMemberMayHave(service.types().name(), ServiceFeatures.of(spec));
+  private boolean mayBeDeclared(String name, IndexSpec spec) {
+    return (gate != null && gate.declared().find(spec) != null)
+        || service.node().services().anyMemberMayHave(name, ServiceFeatures.of(spec));
   }
 
   private void requireIntended(StoredIndex index, boolean isDeclared, boolean rebuild) {
@@ -163,17 +170,16 @@ public final class IndexTools {
   }
 
   private InvalidRequestException refusal(StoredIndex index, String predicate) {
-    return new InvalidRequestException(
-        "the index " + gate.declared().nameOf(index.spec()) + " " + predicate);
+    return new InvalidRequestException("the index " + nameOf(index.spec(), gate) + " " + predicate);
   }
 
   /// The caller's permission covers only the table that it has named.
-  private StoredIndex find(CallRows rows, String table, int id) {
-    return find(rows, id, spec -> tableOf(spec).equals(table));
+  private StoredIndex find(TableBrowser rows, String table, int id) {
+    return find(rows, id, spec -> rows.nameOf(spec.table()).equals(table));
   }
 
-  private StoredIndex find(CallRows rows, int id, Predicate<IndexSpec> isMeant) {
-    StoredIndex index = gate.catalog(rows).find(id);
+  private StoredIndex find(TableBrowser rows, int id, Predicate<IndexSpec> isMeant) {
+    StoredIndex index = catalog(rows).find(id);
     if (index == null || !isMeant.test(index.spec())) {
       throw new InvalidRequestException(
           "no such index is stored; it has been dropped, or its build has not begun");
@@ -181,7 +187,7 @@ public final class IndexTools {
     return index;
   }
 
-  private <T> CompletableFuture<T> read(Function<CallRows, T> read, Duration deadline) {
-    return service.readCurrent(reader -> read.apply(CallRows.ofQuery(reader)), deadline);
+  private static IndexAudit audit(TableBrowser rows, StoredIndex index) {
+    return new IndexAudit(CallRows.ofQuery(rows.reader()), index);
   }
 }

@@ -29,17 +29,14 @@ import dengine.tables.runner.IdempotencyRows;
 import dengine.tables.runner.Payload;
 import dengine.tables.runner.Runner;
 import dengine.tables.runner.RunnerParts;
-import dengine.tables.runner.TimerRows;
 import dengine.tables.schema.Schema;
 import dengine.tables.state.IndexGate;
 import dengine.tables.state.Keys;
 import dengine.tables.state.RowReader;
 import dengine.tables.state.StoredRows;
-import dengine.tables.state.TableBrowser;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +62,7 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   private final ServiceWorker worker;
   private final int maxCommandBytes;
   private final Node node;
-  private final TableBrowser browser;
+  private final StoredService tools;
   /// Whether a subscriber has to be woken once the store has a state again.
   private final AtomicBoolean hasWaitingReaders = new AtomicBoolean();
 
@@ -75,7 +72,7 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
     this.parts = parts;
     this.service = parts.service();
     this.node = node.node();
-    this.browser = new TableBrowser(service.state().type());
+    this.tools = new StoredService(service.name(), node, this, parts.indexes());
     this.maxCommandBytes = node.store().limits().maxRequestBytes();
     String thread = "dengine-" + node.node().id() + "-" + service.name();
     this.runner = new Runner<>(thread + "-runner", parts);
@@ -173,7 +170,7 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
 
   /// What operators can see and do with the indexes.
   public IndexTools indexTools() {
-    return new IndexTools(this, parts.indexes(), node);
+    return tools.indexes();
   }
 
   NodeIndexes indexes() {
@@ -270,48 +267,14 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
     return failing(() -> sender.submit(payload.encode(), null, deadline));
   }
 
-  /// The number of rows in each table, in this node's store as it is.
-  public Map<String, Long> tableSizes() {
-    return stored(browser::sizes);
-  }
-
-  /// Converts keys for [#rows].
-  public TableBrowser browser() {
-    return browser;
-  }
-
-  /// Reads a page of a table, as a linearizable query; see [TableBrowser#rows].
-  public CompletableFuture<Page<TableBrowser.JsonRow>> rows(
-      String table, Page.Request page, boolean onlyFirst, Duration deadline) {
-    return readCurrent(rows -> browser.rows(rows, table, page, onlyFirst), deadline);
+  StoredService tools() {
+    return tools;
   }
 
   @Override
   public CompletableFuture<Page<PendingTimer>> timers(
       Page.Request page, boolean onlyFailed, Duration deadline) {
-    long wall = node.clock().wallMillis();
-    return readCurrent(
-        rows -> TimerRows.page(rows, page, onlyFailed, node.services().appliedTime(), wall),
-        deadline);
-  }
-
-  <T> CompletableFuture<T> readCurrent(Function<RowReader, T> read, Duration deadline) {
-    CompletableFuture<T> result = new CompletableFuture<>();
-    Runnable task =
-        () -> {
-          try {
-            result.complete(stored(read));
-          } catch (RuntimeException failure) {
-            result.completeExceptionally(failure);
-          }
-        };
-    var unused =
-        lastEvent(deadline)
-            .whenComplete(
-                (last, failure) ->
-                    node.executeCallback(
-                        failure == null ? task : () -> result.completeExceptionally(failure)));
-    return result;
+    return tools.timers(page, onlyFailed, deadline);
   }
 
   private static <T> CompletableFuture<T> failing(Supplier<CompletableFuture<T>> start) {

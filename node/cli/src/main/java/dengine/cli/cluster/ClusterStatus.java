@@ -13,6 +13,7 @@ import dengine.engine.spi.Placement;
 import dengine.grpc.admin.BackupSummary;
 import dengine.grpc.admin.ReplicaSummary;
 import dengine.grpc.peer.MachineKind;
+import dengine.proto.v1.ServiceStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -223,6 +224,18 @@ record ClusterStatus(
     };
   }
 
+  /// The stored services. A node of release 0.5.0 reports none, so another one may stand in.
+  List<ServiceStatus> services() {
+    return Stream.concat(
+            bestInformed().stream(),
+            reachable().filter(node -> node.standing() == NodeReport.Standing.MEMBER))
+        .flatMap(node -> node.details().stream())
+        .map(NodeReport.Details::services)
+        .filter(services -> !services.isEmpty())
+        .findFirst()
+        .orElse(List.of());
+  }
+
   /// The last backup of each node that has a schedule.
   List<String> backupLines() {
     return reachable()
@@ -279,6 +292,9 @@ record ClusterStatus(
         "tolerated_failures", replicas.tolerance().map(FaultTolerance::failures).orElse(null));
     object.put(
         "critical_zones", replicas.tolerance().map(FaultTolerance::criticalZones).orElse(null));
+    if (!services().isEmpty()) {
+      object.put("services", services().stream().map(ServiceLines::json).toList());
+    }
     object.put("agreed_index", replicas.agreedIndex());
     object.put("alarming", replicas.alarming().stream().map(ReplicaStatus.Member::id).toList());
     return object;

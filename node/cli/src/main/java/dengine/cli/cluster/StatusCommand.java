@@ -40,6 +40,7 @@ public final class StatusCommand extends ClusterCommand {
             .ifPresent(name -> context.out().println("State machine: " + name + "."));
         replicas.toleranceLine().ifPresent(context.out()::println);
         replicas.lines().forEach(context.out()::println);
+        status.services().stream().map(ServiceLines::text).forEach(context.out()::println);
         status.backupLines().forEach(context.out()::println);
       }
       case JSON -> context.out().println(Json.of(status.json()));

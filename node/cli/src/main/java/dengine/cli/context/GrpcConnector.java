@@ -314,7 +314,8 @@ public final class GrpcConnector implements Connector {
             response.getStateMachine(),
             response.getConfigWarningsList(),
             BackupSummary.of(response),
-            response.getServiceProblemsList()));
+            response.getServiceProblemsList(),
+            response.getServicesList()));
   }
 
   private static NodeReport.SnapshotInfo snapshot(StatusResponse.KeptSnapshot snapshot) {

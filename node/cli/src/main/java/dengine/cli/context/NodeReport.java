@@ -2,6 +2,7 @@ package dengine.cli.context;
 
 import dengine.engine.ReplicaStatus;
 import dengine.grpc.admin.BackupSummary;
+import dengine.proto.v1.ServiceStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,6 +106,7 @@ public sealed interface NodeReport {
   /// @param configWarnings settings that have no effect or are probably mistakes
   /// @param backup empty if the node is embedded, or runs release 0.3.0 or earlier
   /// @param serviceProblems what is wrong with the application's services on the node
+  /// @param services those in the node's store
   record Details(
       long firstIndex,
       Optional<SnapshotInfo> snapshot,
@@ -119,12 +121,14 @@ public sealed interface NodeReport {
       String stateMachine,
       List<String> configWarnings,
       Optional<BackupSummary> backup,
-      List<String> serviceProblems) {
+      List<String> serviceProblems,
+      List<ServiceStatus> services) {
 
     public Details {
       warnings = List.copyOf(warnings);
       configWarnings = List.copyOf(configWarnings);
       serviceProblems = List.copyOf(serviceProblems);
+      services = List.copyOf(services);
     }
 
     /// The warnings about security, settings, services and backups.

@@ -3,6 +3,8 @@ package dengine.cli.context;
 import dengine.client.connection.WireErrors;
 import dengine.proto.v1.InterveneRequest;
 import dengine.proto.v1.InterveneResponse;
+import dengine.proto.v1.ListServicesRequest;
+import dengine.proto.v1.ServiceInfo;
 import dengine.proto.v1.ServiceToolsGrpc;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -10,8 +12,11 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -45,9 +50,7 @@ public final class ServiceToolCalls implements AutoCloseable {
       } catch (StatusRuntimeException failed) {
         last = describe(failed);
         reasons.add(String.valueOf(last.getMessage()));
-        boolean mayDiffer =
-            last.exitCode() == ExitCode.UNAVAILABLE
-                || failed.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
+        boolean mayDiffer = last.exitCode() == ExitCode.UNAVAILABLE || isUnimplemented(failed);
         if (!mayDiffer) {
           throw last;
         }
@@ -58,13 +61,61 @@ public final class ServiceToolCalls implements AutoCloseable {
     throw new CommandException(Objects.requireNonNull(last).exitCode(), String.join("; ", reasons));
   }
 
-  /// Makes a change, on the node that has served the last read.
-  public InterveneResponse intervene(InterveneRequest request) {
+  /// Makes a streaming call that changes nothing. The timeout applies to each response, and no
+  /// other node is tried after the first one.
+  ///
+  /// @return false if the node runs release 0.5.0, which has no streams
+  public <T> boolean stream(
+      Function<ServiceToolsGrpc.ServiceToolsBlockingStub, Iterator<T>> call, Consumer<T> sink) {
+    AtomicBoolean isUnknown = new AtomicBoolean();
+    ResponseStream<T> responses;
     try {
-      return stub().intervene(request);
-    } catch (StatusRuntimeException failed) {
-      throw WireErrors.toException(failed, true);
+      responses =
+          read(
+              node -> {
+                try {
+                  return new ResponseStream<>(() -> call.apply(node.withDeadline(null)), timeout);
+                } catch (StatusRuntimeException failed) {
+                  isUnknown.compareAndSet(false, isUnimplemented(failed));
+                  throw failed;
+                }
+              });
+    } catch (CommandException failed) {
+      if (isUnknown.get() && listsAsFirstRelease()) {
+        return false;
+      }
+      throw failed;
     }
+    try (responses) {
+      responses.forEach(sink);
+      return true;
+    } catch (StatusRuntimeException failed) {
+      throw describe(failed);
+    }
+  }
+
+  /// A server without the tools lacks the method too, and must not hide another node's failure.
+  private boolean listsAsFirstRelease() {
+    return read(node -> node.listServices(ListServicesRequest.getDefaultInstance()))
+        .getServicesList()
+        .stream()
+        .noneMatch(ServiceInfo::hasBytes);
+  }
+
+  private static boolean isUnimplemented(StatusRuntimeException failed) {
+    return failed.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
+  }
+
+  /// Makes a change, on the node that has served the last read, unless that one runs no service.
+  public InterveneResponse intervene(InterveneRequest request) {
+    return read(
+        node -> {
+          try {
+            return node.intervene(request);
+          } catch (StatusRuntimeException failed) {
+            throw isUnimplemented(failed) ? failed : WireErrors.toException(failed, true);
+          }
+        });
   }
 
   private ServiceToolsGrpc.ServiceToolsBlockingStub stub() {
@@ -83,7 +134,10 @@ public final class ServiceToolCalls implements AutoCloseable {
       case UNIMPLEMENTED ->
           new CommandException(
               ExitCode.REJECTED,
-              address + " runs no service, or a release before 0.5.0 (" + description + ")");
+              address
+                  + " runs no service, or a release before 0.5.0 ("
+                  + description
+                  + "); with monitoring.service_tools, a server can read the stored services");
       case INVALID_ARGUMENT, PERMISSION_DENIED ->
           new CommandException(ExitCode.REJECTED, "rejected: " + description);
       default ->

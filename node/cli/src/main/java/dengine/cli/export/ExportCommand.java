@@ -4,11 +4,14 @@ import dengine.api.KeyRange;
 import dengine.api.OutcomeUnknownException;
 import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
+import dengine.cli.context.Connector;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.InputFiles;
+import dengine.cli.context.NodeReport;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Encoding;
 import dengine.cli.storage.BackupFile;
+import dengine.proto.v1.ServiceStatus;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -55,7 +58,30 @@ public final class ExportCommand extends ClusterCommand {
   public Integer call() {
     long keys = InputFiles.isDash(file) ? export(context.out()) : exportToFile();
     context.report("exported " + keys + (keys == 1 ? " key" : " keys"));
+    List<String> omitted = storedServices();
+    if (!omitted.isEmpty()) {
+      context.report(
+          "warning: the export leaves out the tables of these services: "
+              + String.join(", ", omitted)
+              + ". Use 'dengine service export', or 'dengine snapshot save' for everything");
+    }
     return ExitCode.OK;
+  }
+
+  /// The status names them even without `monitoring.service_tools`.
+  private List<String> storedServices() {
+    Connector connector = cluster.connector(context);
+    for (String address : cluster.endpoints(context).endpoints()) {
+      for (NodeReport report : connector.status(List.of(address), cluster.timeout())) {
+        if (report instanceof NodeReport.Reachable node && node.leaderId() != 0) {
+          return node.details().stream()
+              .flatMap(details -> details.services().stream())
+              .map(ServiceStatus::getName)
+              .toList();
+        }
+      }
+    }
+    return List.of();
   }
 
   /// The file appears only when it is complete, because a partial export looks like a valid one.

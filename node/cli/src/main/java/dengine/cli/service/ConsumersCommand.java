@@ -38,6 +38,9 @@ final class ConsumersCommand extends ToolCommand {
       }
     }
     List<ServiceInfo.Consumer> consumers = find(all, service).getConsumersList();
+    if (find(all, service).getPaused()) {
+      context.report("the consumers are paused; run `dengine service resume " + service + "`");
+    }
     Table table = new Table("CONSUMER", "POSITION", "LAG", "PROBLEM");
     consumers.forEach(
         it -> table.row(it.getName(), it.getPosition(), it.getLag(), it.getProblem()));

@@ -4,8 +4,10 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.context.ServiceToolCalls;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
+import dengine.cli.output.Sizes;
 import dengine.cli.output.Table;
 import dengine.proto.v1.ServiceInfo;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -15,13 +17,22 @@ import picocli.CommandLine.Mixin;
 /// Lists the services with their parts.
 @Command(
     name = "list",
-    description = "List the services with their commands, queries, tables and indexes.")
+    description = {
+      "List the services with their commands, queries, tables and indexes.",
+      "Removed tables and services that no node runs are listed too, with their sizes."
+    })
 final class ListCommand extends ToolCommand {
   @Mixin OutputOption output = new OutputOption();
+  @Mixin BackupOption backup = new BackupOption();
 
   @Override
   int run(ServiceToolCalls tools) {
-    List<ServiceInfo> services = list(tools).getServicesList();
+    List<ServiceInfo> services = new ArrayList<>();
+    if (backup.isGiven()) {
+      backup.read(context, stored -> services.addAll(stored.list()));
+    } else {
+      services.addAll(list(tools).getServicesList());
+    }
     Table table = new Table("SERVICE", "PART", "NAME", "DETAILS");
     services.forEach(service -> addRows(service, table));
     output.format.print(
@@ -36,16 +47,14 @@ final class ListCommand extends ToolCommand {
     String name = service.getName();
     service.getCommandsList().forEach(it -> table.row(name, "command", it.getName(), details(it)));
     service.getQueriesList().forEach(it -> table.row(name, "query", it.getName(), details(it)));
-    service
-        .getTablesList()
-        .forEach(it -> table.row(name, "table", it.getName(), "rows: " + it.getRows()));
+    service.getTablesList().forEach(it -> table.row(name, "table", it.getName(), details(it)));
     service
         .getIndexesList()
         .forEach(it -> table.row(name, "index", it.getName(), Indexes.summary(it)));
     service
         .getConsumersList()
         .forEach(it -> table.row(name, "consumer", it.getName(), "lag: " + it.getLag()));
-    if (service.getHasEvents()) {
+    if (service.getHasEvents() || service.getLastEvent() > 0) {
       String range = service.getFirstEvent() + " to " + service.getLastEvent();
       table.row(name, "events", "", service.getLastEvent() == 0 ? "none yet" : range);
     }
@@ -54,6 +63,35 @@ final class ListCommand extends ToolCommand {
         "timers",
         "",
         "pending: %d, failed: %d".formatted(service.getTimers(), service.getFailedTimers()));
+    if (service.getPaused()) {
+      table.row(name, "state", "", "timers and consumers are paused");
+    }
+    if (service.hasBytes()) {
+      String size = Sizes.of(service.getBytes(), service.getEstimated());
+      table.row(
+          name, "total", "", "size: " + size + use(service.getUnused(), service.getDropping()));
+    }
+  }
+
+  private static String details(ServiceInfo.Table table) {
+    return "rows: "
+        + table.getRows()
+        + (table.hasBytes() ? ", size: " + Sizes.of(table.getBytes(), table.getEstimated()) : "")
+        + use(table.getUnused(), table.getDropping());
+  }
+
+  private static String use(boolean isUnused, boolean isDropping) {
+    return isDropping ? ", being dropped" : isUnused ? ", used by no member" : "";
+  }
+
+  private static Map<String, @Nullable Object> tableJson(ServiceInfo.Table table) {
+    return Json.object(
+        "name", table.getName(),
+        "rows", table.getRows(),
+        "bytes", table.hasBytes() ? table.getBytes() : null,
+        "estimated", table.getEstimated(),
+        "unused", table.getUnused(),
+        "dropping", table.getDropping());
   }
 
   private static String details(ServiceInfo.Request request) {
@@ -72,9 +110,7 @@ final class ListCommand extends ToolCommand {
         "queries",
         service.getQueriesList().stream().map(ListCommand::json).toList(),
         "tables",
-        service.getTablesList().stream()
-            .map(it -> Json.object("name", it.getName(), "rows", it.getRows()))
-            .toList(),
+        service.getTablesList().stream().map(ListCommand::tableJson).toList(),
         "indexes",
         service.getIndexesList().stream().map(Indexes::json).toList(),
         "consumers",
@@ -86,7 +122,17 @@ final class ListCommand extends ToolCommand {
         "timers",
         service.getTimers(),
         "failed_timers",
-        service.getFailedTimers());
+        service.getFailedTimers(),
+        "bytes",
+        service.hasBytes() ? service.getBytes() : null,
+        "estimated",
+        service.getEstimated(),
+        "unused",
+        service.getUnused(),
+        "dropping",
+        service.getDropping(),
+        "paused",
+        service.getPaused());
   }
 
   private static Map<String, @Nullable Object> json(ServiceInfo.Request request) {

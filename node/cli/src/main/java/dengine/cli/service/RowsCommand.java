@@ -9,7 +9,6 @@ import dengine.cli.output.OutputOption;
 import dengine.cli.output.Table;
 import dengine.proto.v1.ReadRowsRequest;
 import dengine.proto.v1.RowPage;
-import dengine.proto.v1.ServiceInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -64,7 +63,7 @@ final class RowsCommand extends ToolCommand {
     Optional.ofNullable(key).ifPresent(request::setKey);
     Optional.ofNullable(from).ifPresent(request::setFromKey);
     List<RowPage.Row> rows = new ArrayList<>();
-    boolean more = read(tools, request, limit, rows::add);
+    boolean more = read(tools, request, limit, rows::addAll);
     Table shown = new Table("KEY", "ROW").within(FormatOptions.width(context), "KEY", "ROW");
     rows.forEach(row -> shown.row(text(row.getKey()), text(row.getValue())));
     output.format.print(
@@ -84,15 +83,15 @@ final class RowsCommand extends ToolCommand {
   }
 
   /// Returns whether more rows follow.
-  private static boolean read(
+  static boolean read(
       ServiceToolCalls tools,
       ReadRowsRequest.Builder request,
       long limit,
-      Consumer<RowPage.Row> sink) {
+      Consumer<List<RowPage.Row>> sink) {
     for (long left = limit; left > 0; ) {
       request.setLimit((int) Math.min(left, PAGE_ROWS));
       RowPage page = tools.read(node -> node.readRows(request.build()));
-      page.getRowsList().forEach(sink);
+      sink.accept(page.getRowsList());
       if (!page.hasNext()) {
         return false;
       }
@@ -100,52 +99,5 @@ final class RowsCommand extends ToolCommand {
       request.setFrom(page.getNext());
     }
     return true;
-  }
-
-  @Command(
-      name = "export",
-      description = {
-        "Print all rows of a service, as one line of JSON each.",
-        "Rows that change meanwhile may be from different moments. For a backup, use `snapshot"
-            + " save`."
-      })
-  static final class Export extends ToolCommand {
-    @Parameters(index = "0", paramLabel = "SERVICE", description = "The service's name.")
-    String service = "";
-
-    @Parameters(
-        index = "1..*",
-        paramLabel = "TABLE",
-        description = "Default: all that you may read.")
-    List<String> tables = new ArrayList<>();
-
-    @Override
-    int run(ServiceToolCalls tools) {
-      ServiceInfo info = find(list(tools), service);
-      if (!info.getHasTables()) {
-        throw new CommandException(ExitCode.REJECTED, "a service with plain fields has no rows");
-      }
-      List<String> all = info.getTablesList().stream().map(ServiceInfo.Table::getName).toList();
-      for (String table : tables.isEmpty() ? all : tables) {
-        var request = ReadRowsRequest.newBuilder().setService(service).setTable(table);
-        var _ = read(tools, request, Long.MAX_VALUE, row -> print(table, row));
-      }
-      if (context.out().checkError()) {
-        throw new CommandException(ExitCode.NODE_STOPPED, "the output could not be written");
-      }
-      return ExitCode.OK;
-    }
-
-    private void print(String table, RowPage.Row row) {
-      var line =
-          Json.object(
-              "table",
-              table,
-              "key",
-              new Json.Raw(row.getKey()),
-              "value",
-              new Json.Raw(row.getValue()));
-      context.out().println(text(Json.of(line)));
-    }
   }
 }

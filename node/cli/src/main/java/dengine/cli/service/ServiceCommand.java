@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
       CallCommand.Query.class,
       EventsCommand.class,
       RowsCommand.class,
-      RowsCommand.Export.class,
+      ExportRowsCommand.class,
       RowCommand.Put.class,
       RowCommand.Delete.class,
       ImportRowsCommand.class,

@@ -66,7 +66,7 @@ public final class BackupFile implements AutoCloseable {
 
   /// The error for a corrupt backup. A corrupt snapshot in a node's data directory has other
   /// remedies, which its own exception names.
-  static RuntimeException unusable(Path file, StorageException.Corrupt corruption) {
+  public static RuntimeException unusable(Path file, StorageException.Corrupt corruption) {
     if (Files.exists(file.resolveSibling("IDENTITY"))) {
       return corruption;
     }

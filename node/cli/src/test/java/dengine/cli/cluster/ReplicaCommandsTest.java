@@ -186,6 +186,7 @@ final class ReplicaCommandsTest {
             "",
             List.of(),
             Optional.empty(),
+            List.of(),
             List.of());
     String role = id == 1 ? "leader" : "follower";
     return new NodeReport.Reachable(

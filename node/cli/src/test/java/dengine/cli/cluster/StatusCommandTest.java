@@ -195,6 +195,7 @@ final class StatusCommandTest {
             "",
             List.of(),
             Optional.empty(),
+            List.of(),
             List.of());
     return new NodeReport.Reachable(
         "h:1", 1, 0xbeef, "follower", 1, 0, 9, 9, 9, MEMBER, List.of(), Optional.of(details));

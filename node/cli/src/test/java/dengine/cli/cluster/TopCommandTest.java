@@ -61,6 +61,7 @@ final class TopCommandTest {
                 "",
                 List.of(),
                 Optional.empty(),
+                List.of(),
                 List.of())));
   }
 
@@ -92,6 +93,7 @@ final class TopCommandTest {
                 "",
                 List.of(),
                 Optional.empty(),
+                List.of(),
                 List.of())));
   }
 

@@ -90,6 +90,19 @@ final class IndexCommandsTest {
 
   @Test
   @Tag("medium")
+  void theIndexOfARetiredServiceIsListedAndVerified() {
+    try (var nodes = new ShopNodes(directory, 1, indexed)) {
+      nodes.engines.get(1).service(indexed).submit(new Fill(3), ShopNodes.LONG);
+
+      nodes.retire(1);
+
+      awaitIndexes(nodes, "1 +ready +3 +\\d+ +0 +no");
+      assertThat(nodes.output("service", "verify", "shop")).containsPattern("3 +3 +0 +ok");
+    }
+  }
+
+  @Test
+  @Tag("medium")
   void anIndexIsDroppedOnlyOnceNoMemberDeclaresIt() {
     try (var nodes = new ShopNodes(directory, 3, plain)) {
       nodes.deploy(3, indexed);

@@ -97,6 +97,13 @@ final class ServiceAccessTest {
     assertDenied("ada", SHOP + "timers", "timers", "shop");
     assertDenied("eve", SHOP + "queries/Count", "query", "shop", "Count");
     assertThat(run("bob", "rows", "shop", "orders")).isZero();
+    assertDenied("ada", SHOP + "tables/orders", "export", "shop", "orders");
+    assertDenied("eve", SHOP + "tables/*", "export", "shop");
+    assertThat(run("ada", "export", "shop")).isZero();
+    assertThat(nodes.shell.out).isEmpty();
+    assertThat(nodes.shell.err).contains("you may not read: orders", "0 rows at revision");
+    assertThat(run("bob", "export", "shop")).isZero();
+    assertThat(nodes.shell.out).contains("tea");
     assertDenied("bob", "role admin", "cancel-timer", "shop", "a");
     assertDenied("root", "no failed timer", "cancel-timer", "shop", "a");
 

@@ -136,6 +136,12 @@ final class ShopNodes implements AutoCloseable {
     engines.put(id, EmbeddedEngine.builder(configs.get(id)).service(release).start());
   }
 
+  /// Restarts a node without any service.
+  void retire(int id) {
+    engines.remove(id).close();
+    engines.put(id, EmbeddedEngine.builder(configs.get(id)).start());
+  }
+
   private void remind(Reminder reminder, Context<Ordered> context) {
     if (reminder.id.equals("slow")) {
       LockSupport.parkNanos(Duration.ofSeconds(2).toNanos());

@@ -17,7 +17,6 @@ import dengine.machine.service.CallOrigin;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.service.ServiceTypes;
-import dengine.operations.tools.Inspector;
 import dengine.raft.Ticket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -61,12 +60,16 @@ public final class RemoteCallers implements ReplicatedService {
   private final ServiceInspector inspector;
 
   public RemoteCallers(
-      ServiceEndpoint<?, ?> service, Node node, ClusterView cluster, Execution execution) {
+      ServiceEndpoint<?, ?> service,
+      ServiceInspector inspector,
+      Node node,
+      ClusterView cluster,
+      Execution execution) {
     this.service = service;
     this.node = node;
     this.cluster = cluster;
     this.execution = execution;
-    this.inspector = new Inspector(service);
+    this.inspector = inspector;
     this.fetches = new EventFetches(service.worker(), node, MAX_SUBSCRIBERS);
   }
 

@@ -10,7 +10,6 @@ import dengine.machine.service.Page;
 import dengine.machine.service.PendingTimer;
 import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.service.ServiceEntry;
-import dengine.machine.service.ServiceSummary;
 import dengine.machine.typed.FailureLog;
 import dengine.proto.v1.CommandCount;
 import dengine.proto.v1.IndexProblems;
@@ -25,58 +24,89 @@ import dengine.proto.v1.TimerPage;
 import dengine.proto.v1.VerifiedPage;
 import dengine.proto.v1.VerifyIndexRequest;
 import dengine.tables.IndexTools;
+import dengine.tables.StoredService;
 import dengine.tables.TableService;
+import dengine.tables.browse.SizeCache;
+import dengine.tables.browse.TableBrowser;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/// Shows a service of either kind to operators, and carries out their interventions.
-public record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspector {
+/// Shows a service of either kind to operators, and carries out their interventions. Tables are
+/// read from the store alone, so the node need not run their service.
+public final class Inspector implements ServiceInspector {
   private static final System.Logger LOG = System.getLogger(FailureLog.class.getName());
   private static final int DEFAULT_LIMIT = 100;
 
+  private final @Nullable ServiceEndpoint<?, ?> running;
+
+  // Both are null for a service with plain fields.
+  private final @Nullable StoredService stored;
+  private final @Nullable SizeCache sizes;
+
+  /// For a service with plain fields.
+  public Inspector(ServiceEndpoint<?, ?> running) {
+    this.running = running;
+    this.stored = null;
+    this.sizes = null;
+  }
+
+  Inspector(StoredService stored, SizeCache sizes) {
+    this.running = stored.running().orElse(null);
+    this.stored = stored;
+    this.sizes = sizes;
+  }
+
+  private ServiceEndpoint<?, ?> running() {
+    return Objects.requireNonNull(running, "this node does not run the service");
+  }
+
   @Override
   public ServiceInfo describe() {
-    ServiceSummary summary = service.monitor().summary();
-    ServiceInfo.Builder info =
-        ServiceInfo.newBuilder()
-            .setName(service.types().name())
-            .setHasEvents(service.types().hasEvents())
-            .addAllCommands(requests(false))
-            .addAllQueries(requests(true))
-            .setFirstEvent(summary.firstEvent())
-            .setLastEvent(summary.lastEvent())
-            .setTimers(summary.timers())
-            .setFailedTimers(summary.failedTimers());
-    summary
-        .consumers()
-        .forEach(
-            (name, position) ->
-                info.addConsumersBuilder()
-                    .setName(name)
-                    .setPosition(position)
-                    .setLag(summary.lastEvent() - position)
-                    .setProblem(service.worker().health().consumerProblem(name).orElse("")));
-    if (service instanceof TableService<?, ?> tables) {
-      info.setHasTables(true);
-      tables
-          .tableSizes()
-          .forEach((name, rows) -> info.addTablesBuilder().setName(name).setRows(rows));
-      tables.indexTools().list().forEach(index -> info.addIndexes(IndexMessages.of(index)));
+    ServiceInfo.Builder info = describeData();
+    if (running != null) {
+      info.setHasEvents(running.types().hasEvents())
+          .addAllCommands(requests(false))
+          .addAllQueries(requests(true));
+      for (ServiceInfo.Consumer.Builder consumer : info.getConsumersBuilderList()) {
+        running
+            .worker()
+            .health()
+            .consumerProblem(consumer.getName())
+            .ifPresent(consumer::setProblem);
+      }
     }
     return info.build();
   }
 
+  ServiceInfo.Builder describeData() {
+    if (stored == null || sizes == null) {
+      return ServiceDescription.of(running().types().name(), running().monitor().summary());
+    }
+    return stored
+        .read(
+            tables ->
+                ServiceDescription.of(
+                    tables,
+                    sizes.of(tables.service(), tables.reader()),
+                    stored.indexes().list(tables),
+                    stored::mayBeUsed))
+        .setUnused(!stored.mayBeUsed(""));
+  }
+
   private List<ServiceInfo.Request> requests(boolean queries) {
-    TypeGraph all = service.types().describe(queries);
+    TypeGraph all = running().types().describe(queries);
     List<ServiceInfo.Request> requests = new ArrayList<>();
-    service
+    running()
         .types()
         .describeResults(queries)
         .forEach(
@@ -98,30 +128,30 @@ public record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspect
 
   @Override
   public List<String> problems() {
-    List<String> problems = new ArrayList<>(service.worker().health().warnings());
-    if (service instanceof TableService<?, ?> tables && tables.stuckThreads() > 0) {
+    List<String> problems = new ArrayList<>(running().worker().health().warnings());
+    if (running instanceof TableService<?, ?> tables && tables.stuckThreads() > 0) {
       problems.add(
           "%d handlers have overrun their time limit and are still running; the node's log shows"
                   .formatted(tables.stuckThreads())
               + " where, and a restart ends them");
     }
-    if (service instanceof TableService<?, ?> tables) {
+    if (running instanceof TableService<?, ?> tables) {
       tables.indexObstacles().forEach(obstacle -> problems.add(obstacle.message()));
     }
-    return problems.stream().map(it -> "service " + service.types().name() + ": " + it).toList();
+    return problems.stream().map(it -> "service " + running().types().name() + ": " + it).toList();
   }
 
   @Override
   public List<CommandCount> commandCounts() {
     List<CommandCount> counts = new ArrayList<>();
-    service
+    running()
         .monitor()
         .commands()
         .forEach(
             (type, stats) ->
                 counts.add(
                     CommandCount.newBuilder()
-                        .setService(service.types().name())
+                        .setService(running().types().name())
                         .setCommand(type.getSimpleName())
                         .setCalls(stats.calls())
                         .setMicros(stats.nanos() / 1000)
@@ -139,7 +169,9 @@ public record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspect
   public CompletableFuture<TimerPage> timers(ListTimersRequest request, Duration deadline) {
     Page.Request wanted = page(request.getFrom().toByteArray(), request.getLimit());
     return Futures.map(
-        service.timers(wanted, request.getOnlyFailed(), deadline),
+        stored != null
+            ? stored.timers(wanted, request.getOnlyFailed(), deadline)
+            : running().timers(wanted, request.getOnlyFailed(), deadline),
         page -> {
           TimerPage.Builder message = TimerPage.newBuilder();
           for (PendingTimer timer : page.items()) {
@@ -157,22 +189,38 @@ public record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspect
 
   @Override
   public CompletableFuture<RowPage> rows(ReadRowsRequest request, Duration deadline) {
-    TableService<?, ?> tables = tables("has no rows");
-    String table = request.getTable();
+    return stored("has no rows").readCurrent(tables -> rows(tables, request), deadline);
+  }
+
+  private static RowPage rows(TableBrowser tables, ReadRowsRequest request) {
+    TableBrowser.Listed table = tables.table(request.getTable());
     byte[] from =
         switch (request.getStartCase()) {
-          case KEY -> tables.browser().position(table, request.getKey());
-          case FROM_KEY -> tables.browser().position(table, request.getFromKey());
+          case KEY -> tables.position(table, request.getKey());
+          case FROM_KEY -> tables.position(table, request.getFromKey());
           case FROM, START_NOT_SET -> request.getFrom().toByteArray();
         };
+    var page = tables.rows(table, page(from, request.getLimit()), request.hasKey());
+    RowPage.Builder message = RowPage.newBuilder();
+    page.items().forEach(row -> message.addRows(ExportPages.message(row)));
+    Optional.ofNullable(page.next()).map(ByteString::copyFrom).ifPresent(message::setNext);
+    return message.build();
+  }
+
+  @Override
+  public CompletableFuture<ServiceInspector.Export> export(
+      List<String> tables, Predicate<String> mayRead, Duration deadline) {
+    StoredService service = stored("has no rows");
     return Futures.map(
-        tables.rows(table, page(from, request.getLimit()), request.hasKey(), deadline),
-        page -> {
-          RowPage.Builder message = RowPage.newBuilder();
-          page.items()
-              .forEach(row -> message.addRowsBuilder().setKey(row.key()).setValue(row.value()));
-          Optional.ofNullable(page.next()).map(ByteString::copyFrom).ifPresent(message::setNext);
-          return message.build();
+        service.pin(deadline),
+        pinned -> {
+          try {
+            var pages = new ExportPages(pinned.browser(), pinned.revision(), tables, mayRead);
+            return new PinnedExport(pinned.view(), pages, service.node()::capacity);
+          } catch (RuntimeException rejected) {
+            pinned.view().close();
+            throw rejected;
+          }
         });
   }
 
@@ -193,12 +241,16 @@ public record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspect
   }
 
   private IndexTools indexes() {
-    return tables("has no indexes").indexTools();
+    return stored("has no indexes").indexes();
   }
 
   private TableService<?, ?> tables(String otherwise) {
-    if (service instanceof TableService<?, ?> tables) {
-      return tables;
+    return stored(otherwise).running().orElseThrow();
+  }
+
+  private StoredService stored(String otherwise) {
+    if (stored != null) {
+      return stored;
     }
     throw new InvalidRequestException("a service with plain fields " + otherwise);
   }
@@ -213,7 +265,7 @@ public record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspect
           case RETRY_TIMER -> tables(dropped).decideTimer(request.getRetryTimer(), true, deadline);
           case CANCEL_TIMER ->
               tables(dropped).decideTimer(request.getCancelTimer(), false, deadline);
-          case RESET_TIME -> service.resetTimeOfDay(deadline);
+          case RESET_TIME -> running().resetTimeOfDay(deadline);
           case DROP_INDEX -> dropIndex(request.getDropIndex(), deadline);
           case ACTION_NOT_SET -> throw new InvalidRequestException("the request names no action");
         };
@@ -226,7 +278,7 @@ public record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspect
           LOG.log(
               System.Logger.Level.WARNING,
               "event=intervention service=%s action=%s"
-                  .formatted(service.types().name(), describe(request)));
+                  .formatted(running().types().name(), describe(request)));
           return outcome instanceof InterveneResponse own
               ? own
               : InterveneResponse.getDefaultInstance();
@@ -255,9 +307,9 @@ public record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspect
   /// Naming the event makes sure that a repeated call skips no second one.
   private CompletableFuture<Outcome> skip(InterveneRequest.Skip skip, Duration deadline) {
     return Futures.then(
-        service.lastEvent(deadline),
+        running().lastEvent(deadline),
         last -> {
-          Map<String, Long> consumers = service.monitor().summary().consumers();
+          Map<String, Long> consumers = running().monitor().summary().consumers();
           Long position = consumers.get(skip.getConsumer());
           if (position == null) {
             throw new InvalidRequestException(
@@ -270,7 +322,7 @@ public record Inspector(ServiceEndpoint<?, ?> service) implements ServiceInspect
                     : "only the consumer's next event can be skipped, which is " + (position + 1));
           }
           var move = new ServiceEntry.MoveConsumer(skip.getConsumer(), skip.getEvent());
-          return service.submitOwn(move, deadline);
+          return running().submitOwn(move, deadline);
         });
   }
 }

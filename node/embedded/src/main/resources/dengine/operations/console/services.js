@@ -31,8 +31,21 @@ async function find(name) {
 const inTrouble = ({name}) => (samples.at(-1)?.members ?? []).some(member =>
   member.unhealthyServices?.includes(name));
 
-const state = service =>
-  inTrouble(service) ? badge('needs attention', 'bad') : badge('healthy', 'good');
+const storedSize = ({bytes, estimated}) =>
+  bytes === undefined ? '–' : `${estimated ? 'about ' : ''}${size(bytes)}`;
+
+/** False for a service or a table that is in use. */
+const disuse = ({dropping, unused}) =>
+  dropping ? badge('being dropped') : unused && badge('used by no member');
+
+function state(service) {
+  const notes = [
+    disuse(service),
+    service.paused && badge('paused', 'bad'),
+    inTrouble(service) && badge('needs attention', 'bad'),
+  ].filter(Boolean);
+  return notes.length > 0 ? h('span', ...notes) : badge('healthy', 'good');
+}
 
 export const servicesView = () => [
   h('div.bar', h('h1', 'Services')),
@@ -41,6 +54,7 @@ export const servicesView = () => [
     ['Kind', service => service.hasTables ? 'tables' : 'plain fields'],
     ['Events', service => number(service.lastEvent), '.number'],
     ['Timers', service => number(service.timers), '.number'],
+    ['Size', storedSize, '.number'],
     ['State', state],
   ], (await get('services')).services, 'No services that you can use.'))),
 ];
@@ -81,6 +95,8 @@ const CONSUMERS = [
 const tables = service => table([
   ['Table', ({name}) => link('rows', {service: toRoute(service.name), table: toRoute(name)}, name)],
   ['Rows', ({rows}) => number(rows), '.number'],
+  ['Size', storedSize, '.number'],
+  ['State', one => disuse(one) || 'in use'],
 ], service.tables, 'No tables that you can read.');
 
 const INDEX_TONES = {READY: 'good', FAILED: 'bad', OUT_OF_SPACE: 'bad'};
@@ -113,13 +129,15 @@ function summary(service) {
       'Pending timers': timerLink(service, service.timers, ''),
       'Failed timers': service.failedTimers > 0 ? timerLink(service, service.failedTimers, '1') : '0',
       'Newest event': number(service.lastEvent),
+      'Size': storedSize(service),
     }),
     card('Commands', table(COMMANDS,
       service.commands.map(command => ({...command, ...recent(service.name, command.name)})),
       'No commands that you can submit.')),
     service.hasTables && card('Tables', tables(service)),
     service.indexes.length > 0 && card('Indexes', indexes(service)),
-    service.hasEvents && card('Consumers', table(CONSUMERS, service.consumers, 'No consumers.')),
+    (service.hasEvents || service.consumers.length > 0) &&
+      card('Consumers', table(CONSUMERS, service.consumers, 'No consumers.')),
   ];
 }
 

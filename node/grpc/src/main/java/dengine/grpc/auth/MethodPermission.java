@@ -50,6 +50,7 @@ public record MethodPermission(Level level, boolean peers) {
         ServiceToolsGrpc.getListServicesMethod(),
         ServiceToolsGrpc.getListTimersMethod(),
         ServiceToolsGrpc.getReadRowsMethod(),
+        ServiceToolsGrpc.getExportRowsMethod(),
         ServiceToolsGrpc.getListIndexProblemsMethod(),
         ServiceToolsGrpc.getVerifyIndexMethod(),
         LifecycleGrpc.getWatchStateMethod(),

@@ -1,6 +1,7 @@
 package dengine.grpc.service;
 
 import dengine.api.InvalidRequestException;
+import dengine.api.Leader;
 import dengine.api.PermissionDeniedException;
 import dengine.grpc.auth.AuditedCall;
 import dengine.grpc.auth.CallerInterceptor;
@@ -14,6 +15,10 @@ import dengine.grpc.request.RequestPipelines;
 import dengine.grpc.service.ServicePermissions.Part;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerAware;
+import dengine.kv.request.Futures;
+import dengine.kv.request.RequestService;
+import dengine.proto.v1.ExportRowsRequest;
+import dengine.proto.v1.ExportedRows;
 import dengine.proto.v1.FetchEvents;
 import dengine.proto.v1.IndexProblems;
 import dengine.proto.v1.IndexReference;
@@ -29,24 +34,55 @@ import dengine.proto.v1.TimerPage;
 import dengine.proto.v1.VerifiedPage;
 import dengine.proto.v1.VerifyIndexRequest;
 import io.grpc.ServerInterceptors;
+import io.grpc.stub.ServerCallStreamObserver;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The services of a node, for HTTP, the console and the operators' tools. It checks permissions
 /// and writes the audit log as the gRPC calls do. Its futures fail with a `DEngineException`, which
 /// is not wrapped. Thread-safe.
 public final class ServiceGateway implements AutoCloseable {
+  /// The services in a node's store, whether it runs them or not.
+  public interface Store {
+    /// May wait for the disk.
+    List<String> names();
+
+    /// Unless the node runs that service, it can only be described and read.
+    ServiceInspector inspector(String name);
+
+    /// Serves the node's other requests.
+    RequestService requests();
+
+    /// The leader, if it is known and serves.
+    Optional<Leader> leader();
+  }
+
+  private final @Nullable Store store;
+  private final RequestService requests;
+  private final ExportStreams exports = new ExportStreams(ExportStreams.Patience.STANDARD);
   private final ServiceRouter router;
   private final ReplicatedServiceCalls calls;
   private final ServiceOptions options;
 
-  /// @param services at least one
+  /// @param services those that the node runs
+  /// @param store null for a node that runs a service with plain fields
   /// @param users null if the node has none
   public ServiceGateway(
-      List<ReplicatedService> services, @Nullable CallerAware users, ServiceOptions options) {
+      List<ReplicatedService> services,
+      @Nullable Store store,
+      @Nullable CallerAware users,
+      ServiceOptions options) {
+    this.store = store;
+    this.requests =
+        store == null
+            ? new ReplicatedServicePort.WithoutKeys(services.getFirst())
+            : store.requests();
     this.router = new ServiceRouter(services, new ServicePermissions(users));
     this.calls = new ReplicatedServiceCalls(router, options, 0, () -> 0);
     this.options = options;
@@ -55,8 +91,7 @@ public final class ServiceGateway implements AutoCloseable {
 
   /// The pipeline for the calls of an authenticated user.
   public RequestPipeline callsOf(Caller caller, String origin) {
-    var members = new ReplicatedServicePort.WithoutKeys(router.services().getFirst());
-    return RequestPipeline.uncounted(members, caller, origin, options.defaultDeadline());
+    return RequestPipeline.uncounted(requests, caller, origin, options.defaultDeadline());
   }
 
   /// Fails unless the caller may use a command or a query, before its body is looked at.
@@ -106,14 +141,65 @@ public final class ServiceGateway implements AutoCloseable {
   /// Describes the services that a caller may know about. May wait for the disk.
   public ListServicesResponse list(Caller caller) {
     ListServicesResponse.Builder response = ListServicesResponse.newBuilder();
-    for (ReplicatedService service : router.services()) {
+    for (String name : store == null ? List.of(nameOf("")) : store.names()) {
       router
           .permissions()
-          .visible(caller, service.inspector().describe())
+          .visible(caller, inspector(name).describe())
           .ifPresent(response::addServices);
     }
-    router.services().getFirst().leader().ifPresent(it -> response.setLeaderAddress(it.address()));
+    Optional<Leader> leader = store == null ? router.named("").leader() : store.leader();
+    leader.ifPresent(it -> response.setLeaderAddress(it.address()));
     return response.build();
+  }
+
+  /// An empty name stands for the only service that the node runs.
+  private String nameOf(String service) {
+    return service.isEmpty() ? router.named(service).name() : service;
+  }
+
+  private ServiceInspector inspector(String name) {
+    return store == null ? router.named(name).inspector() : store.inspector(name);
+  }
+
+  boolean runsAny() {
+    return !router.services().isEmpty();
+  }
+
+  /// Streams an export. A caller that loses the permission for a table gets no more of its rows.
+  void export(
+      RequestPipeline pipeline,
+      ExportRowsRequest request,
+      ServerCallStreamObserver<ExportedRows> call,
+      Executor blocking) {
+    Consumer<String> require =
+        table ->
+            router
+                .permissions()
+                .require(pipeline.caller(), nameOf(request.getService()), Part.TABLE, () -> table);
+    exports.start(
+        call,
+        () -> {
+          request.getTablesList().forEach(require);
+          return openExport(pipeline, nameOf(request.getService()), request.getTablesList());
+        },
+        require,
+        blocking);
+  }
+
+  private ServiceInspector.Export openExport(
+      RequestPipeline pipeline, String service, List<String> tables) {
+    ServicePermissions permissions = router.permissions();
+    ServiceInspector inspector = inspector(service);
+    // The names of hidden tables are only for those who may use some part of the service.
+    if (tables.isEmpty()
+        && permissions.visible(pipeline.caller(), inspector.describe()).isEmpty()) {
+      permissions.require(pipeline.caller(), service, Part.TABLE, () -> "*");
+    }
+    Predicate<String> mayRead =
+        table -> permissions.permits(pipeline.caller(), service, Part.TABLE, () -> table);
+    var opening = inspector.export(tables, mayRead, pipeline.deadline());
+    opening.handle((export, failure) -> true).join();
+    return Futures.resultOf(opening);
   }
 
   /// Reads a page of timers.
@@ -172,9 +258,9 @@ public final class ServiceGateway implements AutoCloseable {
     CompletableFuture<T> result =
         ReplicatedServiceCalls.call(
             () -> {
-              ReplicatedService found = router.named(service);
-              router.permissions().require(pipeline.caller(), found.name(), part, () -> name);
-              return read.apply(found.inspector());
+              String found = nameOf(service);
+              router.permissions().require(pipeline.caller(), found, part, () -> name);
+              return read.apply(inspector(found));
             });
     var unused = result.whenComplete((page, failure) -> tracked.report(failure));
     return result;
@@ -210,13 +296,13 @@ public final class ServiceGateway implements AutoCloseable {
 
   /// The pipelines of gRPC calls.
   RequestPipelines pipelines(RequestCounter counter) {
-    return new RequestPipelines(
-        new ReplicatedServicePort.WithoutKeys(router.services().getFirst()), options, counter);
+    return new RequestPipelines(requests, options, counter);
   }
 
-  /// Ends the calls that wait for events.
+  /// Ends the calls that wait for events, and the exports.
   @Override
   public void close() {
     router.services().forEach(ReplicatedService::close);
+    exports.close();
   }
 }

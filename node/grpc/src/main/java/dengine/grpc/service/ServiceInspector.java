@@ -1,6 +1,7 @@
 package dengine.grpc.service;
 
 import dengine.proto.v1.CommandCount;
+import dengine.proto.v1.ExportedRows;
 import dengine.proto.v1.IndexProblems;
 import dengine.proto.v1.IndexReference;
 import dengine.proto.v1.InterveneRequest;
@@ -14,12 +15,25 @@ import dengine.proto.v1.VerifiedPage;
 import dengine.proto.v1.VerifyIndexRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /// An application's replicated service on one node, as its operators use it; see
 /// `service_tools.proto`. It checks no permissions. A method may throw a `DEngineException`, or its
 /// future may fail with one. Thread-safe.
 public interface ServiceInspector {
+  /// The rows at one revision, which the store keeps until this is closed. For one thread.
+  interface Export extends AutoCloseable {
+    /// The next message; empty after the last. May wait for the disk.
+    Optional<ExportedRows> next();
+
+    /// Fails if the node can no longer afford to keep the revision.
+    void requireSpace();
+
+    @Override
+    void close();
+  }
 
   /// Describes the service. May wait for the disk.
   ServiceInfo describe();
@@ -35,6 +49,12 @@ public interface ServiceInspector {
 
   /// Reads a page of rows.
   CompletableFuture<RowPage> rows(ReadRowsRequest request, Duration deadline);
+
+  /// Opens an export.
+  ///
+  /// @param tables empty for all that `mayRead` accepts
+  CompletableFuture<Export> export(
+      List<String> tables, Predicate<String> mayRead, Duration deadline);
 
   /// Names the first rows that keep an index from being ready.
   CompletableFuture<IndexProblems> indexProblems(IndexReference index, Duration deadline);

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 
 /// Finds the service that a request is for, and checks that its caller may use it. Thread-safe.
 ///
-/// @param services at least one
+/// @param services empty only on a node that serves just the tools
 record ServiceRouter(List<ReplicatedService> services, ServicePermissions permissions) {
 
   /// The service with a name, for an operator. An empty name stands for the only service.

@@ -2,10 +2,13 @@ package dengine.grpc.service;
 
 import com.google.protobuf.Message;
 import dengine.api.InvalidRequestException;
+import dengine.grpc.call.Calls;
 import dengine.grpc.call.UnaryResponder;
 import dengine.grpc.call.WireError;
 import dengine.grpc.request.RequestPipeline;
 import dengine.grpc.request.RequestPipelines;
+import dengine.proto.v1.ExportRowsRequest;
+import dengine.proto.v1.ExportedRows;
 import dengine.proto.v1.IndexProblems;
 import dengine.proto.v1.IndexReference;
 import dengine.proto.v1.InterveneRequest;
@@ -19,6 +22,7 @@ import dengine.proto.v1.ServiceToolsGrpc;
 import dengine.proto.v1.TimerPage;
 import dengine.proto.v1.VerifiedPage;
 import dengine.proto.v1.VerifyIndexRequest;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -62,6 +66,15 @@ final class ServiceToolRpcs extends ServiceToolsGrpc.ServiceToolsImplBase {
   }
 
   @Override
+  public void exportRows(ExportRowsRequest request, StreamObserver<ExportedRows> caller) {
+    if (gateway == null || pipelines == null) {
+      caller.onError(WireError.of(areOff()).asDetailedStatus());
+    } else {
+      gateway.export(pipelines.forCall(), request, Calls.serverSide(caller), blocking);
+    }
+  }
+
+  @Override
   public void listIndexProblems(IndexReference index, StreamObserver<IndexProblems> caller) {
     respond(caller, (tools, pipeline) -> tools.indexProblems(pipeline, index));
   }
@@ -73,7 +86,20 @@ final class ServiceToolRpcs extends ServiceToolsGrpc.ServiceToolsImplBase {
 
   @Override
   public void intervene(InterveneRequest request, StreamObserver<InterveneResponse> caller) {
+    if (gateway != null && !gateway.runsAny()) {
+      // As without the tools, so that the caller tries its next node.
+      caller.onError(
+          Status.UNIMPLEMENTED
+              .withDescription("only a node that runs the service can intervene")
+              .asRuntimeException());
+      return;
+    }
     respond(caller, (tools, pipeline) -> tools.intervene(pipeline, request));
+  }
+
+  private static InvalidRequestException areOff() {
+    return new InvalidRequestException(
+        "the tools for services are off on this node; set monitoring.service_tools = true");
   }
 
   private <T extends Message> void respond(
@@ -82,9 +108,7 @@ final class ServiceToolRpcs extends ServiceToolsGrpc.ServiceToolsImplBase {
     Consumer<Throwable> fail = failure -> caller.onError(WireError.of(failure).asDetailedStatus());
     ServiceGateway tools = gateway;
     if (tools == null || pipelines == null) {
-      fail.accept(
-          new InvalidRequestException(
-              "the tools for services are off on this node; set monitoring.service_tools = true"));
+      fail.accept(areOff());
       return;
     }
     RequestPipeline pipeline = pipelines.forCall();

@@ -1,0 +1,94 @@
+package dengine.cli.service;
+
+import dengine.cli.context.CommandContext;
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
+import dengine.cli.output.Json;
+import dengine.proto.v1.ExportedRows;
+import dengine.proto.v1.RowPage;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.OptionalLong;
+
+/// Prints an export. The last row stays unclosed until the next one or the end has arrived, so the
+/// output is not valid JSON if the export breaks off, even if this process is killed.
+final class ExportLines {
+  private static final String END_OF_ROW = "}" + System.lineSeparator();
+
+  private final CommandContext context;
+  private OptionalLong revision = OptionalLong.empty();
+  private long rows;
+
+  ExportLines(CommandContext context) {
+    this.context = context;
+  }
+
+  /// Takes the next message of a consistent export.
+  void accept(ExportedRows message) {
+    if (revision.isEmpty()) {
+      revision = OptionalLong.of(message.getRevision());
+      warnOf(message.getHiddenTablesList(), "you may not read");
+      warnOf(message.getDroppingTablesList(), "are being dropped");
+    }
+    print(message.getTable(), message.getRowsList());
+  }
+
+  private void warnOf(List<String> tables, String why) {
+    if (!tables.isEmpty()) {
+      context.report(
+          "warning: the export leaves out the tables that %s: %s"
+              .formatted(why, ToolCommand.text(String.join(", ", tables))));
+    }
+  }
+
+  void print(String table, List<RowPage.Row> page) {
+    String start = "{\"table\":" + escaped(Json.of(table)) + ",\"key\":";
+    StringBuilder text = new StringBuilder();
+    for (RowPage.Row row : page) {
+      text.append(rows++ == 0 ? "" : END_OF_ROW).append(start).append(escaped(row.getKey()));
+      text.append(",\"value\":").append(escaped(row.getValue()));
+      if (row.hasConversions()) {
+        text.append(",\"conversions\":").append(row.getConversions());
+      }
+    }
+    write(text.toString());
+  }
+
+  private static String escaped(String json) {
+    for (int i = 0; i < json.length(); i++) {
+      if (Character.isISOControl(json.charAt(i))) {
+        return ToolCommand.text(json);
+      }
+    }
+    return json;
+  }
+
+  private void write(String text) {
+    context.out().writeBytes(text.getBytes(StandardCharsets.UTF_8));
+    if (context.out().checkError()) {
+      throw new CommandException(ExitCode.NODE_STOPPED, "the output could not be written");
+    }
+  }
+
+  boolean hasBegun() {
+    return revision.isPresent() || rows > 0;
+  }
+
+  void finish() {
+    write(rows == 0 ? "" : END_OF_ROW);
+    context.report(
+        "exported "
+            + rows
+            + (rows == 1 ? " row" : " rows")
+            + (revision.isPresent() ? " at revision " + revision.getAsLong() : ""));
+  }
+
+  void breakOff() {
+    context.out().println(" THE EXPORT BROKE OFF HERE");
+    if (!context.out().checkError()) {
+      context.report(
+          "the export is incomplete, and its last line is not valid JSON. Run it again, or take a"
+              + " backup with `snapshot save` and export that with --backup");
+    }
+  }
+}

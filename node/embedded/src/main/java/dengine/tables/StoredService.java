@@ -1,0 +1,144 @@
+package dengine.tables;
+
+import dengine.api.InvalidRequestException;
+import dengine.engine.Node;
+import dengine.kv.request.Futures;
+import dengine.kv.rows.RowSpace;
+import dengine.kv.rows.RowView;
+import dengine.machine.service.Page;
+import dengine.machine.service.PendingTimer;
+import dengine.tables.browse.TableBrowser;
+import dengine.tables.runner.TimerRows;
+import dengine.tables.schema.TableType;
+import dengine.tables.state.IndexGate;
+import dengine.tables.stored.StoredTables;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// What a node's store has of one service, whether the node runs it or not. Thread-safe.
+public final class StoredService {
+  /// A view that its receiver must close. The store may revoke it.
+  public record Pinned(long revision, RowView view, TableBrowser browser) {}
+
+  private final String name;
+  private final TableServices.Setup setup;
+  private final @Nullable TableService<?, ?> running;
+  private final @Nullable IndexGate gate;
+
+  /// The last two arguments are null unless this node runs the service.
+  StoredService(
+      String name,
+      TableServices.Setup setup,
+      @Nullable TableService<?, ?> running,
+      @Nullable IndexGate gate) {
+    this.name = name;
+    this.setup = setup;
+    this.running = running;
+    this.gate = gate;
+  }
+
+  public Node node() {
+    return setup.node();
+  }
+
+  /// Empty unless this node runs the service.
+  public Optional<TableService<?, ?>> running() {
+    return Optional.ofNullable(running);
+  }
+
+  /// What operators can see and do with the indexes.
+  public IndexTools indexes() {
+    return new IndexTools(this, gate);
+  }
+
+  private List<TableType> declared() {
+    return running == null ? List.of() : running.definition().state().type().tables();
+  }
+
+  /// Whether the release of a member has a table, or is not known, which prevents a drop.
+  ///
+  /// @param table its stored name; empty for the service itself
+  public boolean mayBeUsed(String table) {
+    return new NodeRunnerHost(node(), setup.store()).obstacleToDrop(name, table).isPresent();
+  }
+
+  /// Reads from this node's store as it is. May wait for the disk.
+  public <T> T read(Function<TableBrowser, T> read) {
+    try (RowView view = setup.store().rows()) {
+      return read.apply(new TableBrowser(view, name, declared()));
+    }
+  }
+
+  /// Like [#read], as a linearizable read.
+  public <T> CompletableFuture<T> readCurrent(Function<TableBrowser, T> read, Duration deadline) {
+    return whenCurrent(() -> read(read), deadline);
+  }
+
+  /// Reads a page of timers, as a linearizable read.
+  public CompletableFuture<Page<PendingTimer>> timers(
+      Page.Request page, boolean onlyFailed, Duration deadline) {
+    long wall = node().clock().wallMillis();
+    return readCurrent(
+        it -> TimerRows.page(it.reader(), page, onlyFailed, node().services().appliedTime(), wall),
+        deadline);
+  }
+
+  /// Opens a view for a long linearizable read.
+  public CompletableFuture<Pinned> pin(Duration deadline) {
+    return whenCurrent(this::pinNow, deadline);
+  }
+
+  /// A view does not know its revision, so the rare one that races with a batch is opened again.
+  private Pinned pinNow() {
+    while (true) {
+      long revision = setup.store().revision();
+      RowView view = setup.store().rows();
+      Pinned pinned = null;
+      try {
+        if (setup.store().revision() == revision) {
+          view.allowRevocation();
+          pinned = new Pinned(revision, view, new TableBrowser(view, name, declared()));
+          return pinned;
+        }
+      } finally {
+        if (pinned == null) {
+          view.close();
+        }
+      }
+    }
+  }
+
+  /// Runs a task that may wait for the disk, once the store has all acknowledged writes.
+  private <T> CompletableFuture<T> whenCurrent(Supplier<T> task, Duration deadline) {
+    return Futures.then(
+        setup.reads().catchUp(deadline),
+        unused -> {
+          CompletableFuture<T> result = new CompletableFuture<>();
+          node().executeCallback(() -> Futures.pass(result, () -> runIfStored(task)));
+          return result;
+        });
+  }
+
+  private <T> CompletableFuture<T> runIfStored(Supplier<T> task) {
+    if (running == null && !namesIn(setup).contains(name)) {
+      throw new InvalidRequestException(
+          "this node has no service with that name; it stores " + namesIn(setup));
+    }
+    return CompletableFuture.completedFuture(task.get());
+  }
+
+  static List<String> namesIn(TableServices.Setup setup) {
+    // An application's own store may not support rows.
+    if (setup.store().newestVersion() < RowSpace.VERSION) {
+      return List.of();
+    }
+    try (RowView view = setup.store().rows()) {
+      return List.copyOf(StoredTables.services(view));
+    }
+  }
+}

@@ -1,0 +1,170 @@
+package dengine.tables.browse;
+
+import dengine.api.InvalidRequestException;
+import dengine.kv.rows.RowSpace;
+import dengine.kv.rows.RowView;
+import dengine.machine.service.Page;
+import dengine.tables.schema.Schema;
+import dengine.tables.schema.TableType;
+import dengine.tables.state.CallRows;
+import dengine.tables.state.Keys;
+import dengine.tables.state.RowReader;
+import dengine.tables.state.StoredRows;
+import dengine.tables.stored.StoredTable;
+import dengine.tables.stored.StoredTables;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the rows of a service as JSON, with only its stored schema. It belongs to one view of the
+/// store, which it does not close. Not thread-safe.
+public final class TableBrowser {
+  /// A row; a cell has the key `null`.
+  ///
+  /// @param conversions how many the row has been through; empty if all
+  public record JsonRow(String key, String value, OptionalInt conversions) {}
+
+  /// A table or a cell.
+  ///
+  /// @param format null if it is being dropped, or no leader has stored its types yet
+  public record Listed(
+      String name, String storedName, @Nullable StoredTable format, boolean isDropping) {}
+
+  private final RowView view;
+  private final String service;
+  private final byte[] prefix;
+  private final RowReader reader;
+  private final Schema schema;
+
+  /// By their stored names.
+  private final Map<String, Listed> tables = new LinkedHashMap<>();
+
+  /// @param declared the tables of this node's release. They come first and have its names, which
+  ///     permissions refer to, and which a schema of release 0.5.0 lacks
+  public TableBrowser(RowView view, String service, List<TableType> declared) {
+    this.view = view;
+    this.service = service;
+    this.prefix = RowSpace.prefix(service);
+    this.reader = new StoredRows(service).open(view);
+    this.schema = Schema.decode(reader.get(Keys.of(Keys.SCHEMA)));
+    declared.forEach(table -> add(table.name(), table.storedName(), null, false));
+    if (schema.isDropping()) {
+      countedTables().forEach(name -> add(name, name, null, true));
+    } else if (!schema.isDropped()) {
+      StoredTables.read(reader).all().forEach(it -> add(it.name(), it.storedName(), it, false));
+      schema.droppingTables().forEach(name -> add(name, name, null, true));
+    }
+  }
+
+  private void add(
+      String name, String storedName, @Nullable StoredTable format, boolean isDropping) {
+    Listed declared = tables.get(storedName);
+    boolean isTaken = tables.values().stream().anyMatch(other -> other.name.equals(name));
+    String shown = declared != null ? declared.name : isTaken ? name + "-removed" : name;
+    tables.put(storedName, new Listed(shown, storedName, format, isDropping));
+  }
+
+  private List<String> countedTables() {
+    List<String> names = new ArrayList<>();
+    byte[] sizes = Keys.of(Keys.SIZE);
+    reader.forEach(
+        sizes,
+        Keys.endOf(sizes),
+        (key, size) -> names.add(new String(Keys.without(sizes, key), StandardCharsets.UTF_8)));
+    return names;
+  }
+
+  public String service() {
+    return service;
+  }
+
+  /// Reads everything else that the service stores.
+  public RowReader reader() {
+    return reader;
+  }
+
+  public Schema schema() {
+    return schema;
+  }
+
+  /// All tables and cells, including removed ones.
+  public List<Listed> tables() {
+    return List.copyOf(tables.values());
+  }
+
+  /// The name by which operators know a table.
+  public String nameOf(String storedName) {
+    Listed table = tables.get(storedName);
+    return table == null ? storedName : table.name;
+  }
+
+  /// Finds a table for reading.
+  ///
+  /// @throws InvalidRequestException if there is none, or it is being dropped
+  public Listed table(String name) {
+    List<String> names = tables.values().stream().map(Listed::name).toList();
+    if (!names.contains(name)) {
+      throw new InvalidRequestException("the service has no such table, only " + names);
+    }
+    Listed table = tables().get(names.indexOf(name));
+    if (table.isDropping) {
+      throw new InvalidRequestException(
+          "the table %s is being dropped; read it from an earlier backup".formatted(name));
+    }
+    return table;
+  }
+
+  /// The number of rows.
+  public long size(Listed table) {
+    return table.format != null && table.format.isCell()
+        ? (reader.get(Keys.rowsOf(table.storedName)) == null ? 0 : 1)
+        : CallRows.ofQuery(reader).size(Keys.sizeOf(table.storedName));
+  }
+
+  /// Converts a key to the start of a page.
+  ///
+  /// @param json a string need not be quoted
+  /// @throws InvalidRequestException if it is not a key of that table
+  public byte[] position(Listed table, String json) {
+    if (table.format == null) {
+      return new byte[0];
+    }
+    if (table.format.isCell()) {
+      throw new InvalidRequestException(table.name + " is a cell, which has no keys");
+    }
+    return table.format.typedKey(json);
+  }
+
+  /// Reads a page of a table.
+  ///
+  /// @param onlyFirst whether to read only the row at the start of the page
+  public Page<JsonRow> rows(Listed table, Page.Request request, boolean onlyFirst) {
+    Page.Builder<JsonRow> page = new Page.Builder<>(request);
+    StoredTable format = table.format;
+    if (format != null) {
+      byte[] rows = Keys.concat(prefix, Keys.rowsOf(table.storedName));
+      byte[] from = Keys.concat(rows, request.from());
+      view.visit(
+          from,
+          onlyFirst ? Keys.after(from) : Keys.endOf(rows),
+          false,
+          (key, value) -> {
+            byte[] position = Keys.without(rows, key);
+            JsonRow row = asJson(format, position, value);
+            return page.add(position, row, (long) value.length + row.key.length());
+          });
+    }
+    return page.build();
+  }
+
+  private static JsonRow asJson(StoredTable format, byte[] position, byte[] value) {
+    return new JsonRow(
+        format.isCell() ? "null" : format.keyJson(position),
+        new String(value, 1, value.length - 1, StandardCharsets.UTF_8),
+        value[0] == format.conversions() ? OptionalInt.empty() : OptionalInt.of(value[0]));
+  }
+}
