@@ -77,6 +77,7 @@ public final class EventLoop implements EventQueue {
   private final AdmissionControl admission;
   private final PendingCalls calls;
   private final ForwardedCalls forwarded;
+  private final EarlyWrites early;
   private final ProposalBatcher proposals = new ProposalBatcher();
   private final AtomicInteger enoughWrites = new AtomicInteger();
   private final AtomicInteger enoughReads = new AtomicInteger();
@@ -127,6 +128,7 @@ public final class EventLoop implements EventQueue {
     this.clusterId = clusterId;
     this.clock = clock;
     this.forwarded = forwarded;
+    this.early = new EarlyWrites(forwarded.quota());
     this.readiness = readiness;
     this.suspensions = new SuspensionDetector(clock);
     this.commits = new CommitSampler(new StageTimer(clock));
@@ -369,6 +371,9 @@ public final class EventLoop implements EventQueue {
   }
 
   private void propose(long now) {
+    if (!isCatchingUp()) {
+      early.release(proposals::add);
+    }
     boolean leads = leadership.role().role() == RoleChange.Kind.LEADER && stopped == null;
     // Without peers there are no messages to save, and the log writer groups its syncs by itself.
     boolean replicates = leads && hasPeers(raft.membership());
@@ -416,22 +421,15 @@ public final class EventLoop implements EventQueue {
       components.applier().serve(List.of(read), read.index());
     } else if (call.isForAnyNode() && !leadership.isLeading()) {
       forwarded.add(call);
-    } else if (leadership.isLeading() || fitsBeforeCatchUp(call)) {
+    } else if (!(call instanceof PendingCall.Write write && early.hold(write, isCatchingUp()))) {
       request(call, reads);
     }
   }
 
-  /// Fails a write that may exceed the quota together with those of the previous leader.
-  private boolean fitsBeforeCatchUp(PendingCall call) {
-    NodeException rejection =
-        call instanceof PendingCall.Write write
-                && leadership.role().role() == RoleChange.Kind.LEADER
-            ? forwarded.quota().rejectionBeforeCatchUp(write.command())
-            : null;
-    if (rejection != null) {
-      call.fail(rejection);
-    }
-    return rejection == null;
+  private boolean isCatchingUp() {
+    return !leadership.isLeading()
+        && leadership.role().role() == RoleChange.Kind.LEADER
+        && !raft.leadsAndHasCaughtUp();
   }
 
   /// Calls that have waited for a leader: this node may lead now, or know another one.

@@ -176,14 +176,10 @@ public final class DataQuota {
         : new NodeException.Refused(new Refusal.Overloaded(BUSY));
   }
 
-  /// Why a leader that has yet to apply its predecessor's last writes must not propose a pending
-  /// command; null if it may. It does not know their size, so it keeps an eighth of the quota free.
-  public @Nullable NodeException rejectionBeforeCatchUp(byte[] command) {
+  /// Whether less than a quarter of the quota is free, counting the writes in flight.
+  public boolean isNearlyFull() {
     long free = freeBytes();
-    long margin = (free + machine.capacity().lastingBytes()) / 8;
-    return free - pending.get() < margin && machine.growth(command) > 0
-        ? new NodeException.Refused(new Refusal.Overloaded(BUSY))
-        : null;
+    return free - pending.get() < (free + machine.capacity().lastingBytes()) / 4;
   }
 
   private boolean takeHeadroom(long written) {

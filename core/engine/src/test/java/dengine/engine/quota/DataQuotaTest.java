@@ -22,19 +22,6 @@ final class DataQuotaTest {
   private final DataQuota quota = new DataQuota(1, machine, voters::contains);
 
   @Test
-  void aNewLeaderLeavesRoomForTheWritesThatItHasNotApplied() {
-    machine.capacity = new Capacity(850, 1000);
-    assertThat(quota.rejectionBeforeCatchUp(new byte[10])).isNull();
-
-    machine.capacity = new Capacity(900, 1000);
-    assertThat(quota.rejectionBeforeCatchUp(new byte[10]))
-        .isInstanceOf(NodeException.Refused.class);
-
-    machine.growth = 0;
-    assertThat(quota.rejectionBeforeCatchUp(new byte[10])).isNull();
-  }
-
-  @Test
   void aRejectionNamesWhatAVoterThatIsBehindWillHaveToStore() {
     machine.capacity = new Capacity(300, 1000);
     quota.reported(2, new Capacity(80, 200));
