@@ -17,6 +17,7 @@ import dengine.proto.v1.ChangeRowsRequest;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.DataToolsGrpc;
 import dengine.proto.v1.DropRequest;
+import dengine.proto.v1.PauseRequest;
 import dengine.proto.v1.RowChange;
 import dengine.proto.v1.RowFault;
 import dengine.proto.v1.ServiceToolsGrpc;
@@ -127,6 +128,14 @@ public final class DataCalls implements AutoCloseable {
     return message.endsWith("the field is missing")
         ? message + "; add it, or pass --allow-missing-fields for rows from an earlier release"
         : message;
+  }
+
+  /// Pauses or resumes the service, and returns false if it was already in that state.
+  public boolean setPaused(boolean paused) {
+    PauseRequest request = PauseRequest.newBuilder().setService(target.service()).build();
+    var response =
+        call(Kind.REPEATABLE, node -> paused ? node.pause(request) : node.resume(request));
+    return response.getChanged() || hadUnknownOutcome;
   }
 
   /// Ends all retries.

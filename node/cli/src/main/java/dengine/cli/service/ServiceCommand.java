@@ -26,6 +26,8 @@ import picocli.CommandLine.Command;
       VerifyCommand.class,
       TimersCommand.class,
       ConsumersCommand.class,
+      PauseCommand.Pause.class,
+      PauseCommand.Resume.class,
       ConsumersCommand.Skip.class,
       TimersCommand.Retry.class,
       TimersCommand.Cancel.class,

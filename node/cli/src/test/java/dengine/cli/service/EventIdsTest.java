@@ -115,6 +115,8 @@ final class EventIdsTest {
       assertThatThrownBy(() -> Post.idOf(remote, 1)).hasMessageContaining("plain fields");
       assertThat(post.run("service", "events", "post", "--after=0", "--count=1")).isZero();
       assertThat(post.shell.out).contains("hello").doesNotContain("\"id\"");
+      assertThat(post.run("service", "pause", "post")).isEqualTo(3);
+      assertThat(post.shell.err).contains("plain fields");
       assertThat(post.restore("copy", "--paused")).isEqualTo(2);
       assertThat(post.shell.err).contains("plain fields");
       assertThat(directory.resolve("copy")).doesNotExist();

@@ -104,6 +104,8 @@ final class ServiceAccessTest {
     assertThat(nodes.shell.err).contains("you may not read: orders", "0 rows at revision");
     assertThat(run("bob", "export", "shop")).isZero();
     assertThat(nodes.shell.out).contains("tea");
+    assertDenied("bob", "admin", "pause", "shop");
+    assertDenied("bob", "admin", "resume", "shop");
     assertDenied("bob", "role admin", "cancel-timer", "shop", "a");
     assertDenied("root", "no failed timer", "cancel-timer", "shop", "a");
 

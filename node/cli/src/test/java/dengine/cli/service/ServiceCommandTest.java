@@ -70,6 +70,8 @@ final class ServiceCommandTest {
       assertThat(nodes.run("service", "rows", "shop", "orders")).isEqualTo(3);
       assertThat(nodes.shell.err).contains("monitoring.service_tools");
       assertThat(nodes.run("service", "cancel-timer", "shop", "a")).isEqualTo(3);
+      assertThat(nodes.run("service", "pause", "shop")).isEqualTo(3);
+      assertThat(nodes.shell.err).contains("monitoring.data_tools");
       assertThat(nodes.call(1, "commands/Order", order("tea"))).startsWith("404");
       assertThat(nodes.call(1, "openapi.json", null)).startsWith("404");
     }
