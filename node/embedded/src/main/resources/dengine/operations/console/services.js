@@ -96,7 +96,7 @@ const tables = service => table([
   ['Table', ({name}) => link('rows', {service: toRoute(service.name), table: toRoute(name)}, name)],
   ['Rows', ({rows}) => number(rows), '.number'],
   ['Size', storedSize, '.number'],
-  ['State', one => disuse(one) || 'in use'],
+  ['State', one => disuse(one) || 'active'],
 ], service.tables, 'No tables that you can read.');
 
 const INDEX_TONES = {READY: 'good', FAILED: 'bad', OUT_OF_SPACE: 'bad'};
