@@ -48,7 +48,15 @@ public final class EtcdWorkload implements SystemUnderTest.Workload {
     var history = new VersionHistory.Bounds(1 + cluster.random().nextInt(10), 4000, 3000);
     this.features =
         new Features(
-            false, false, false, OptionalInt.empty(), false, false, false, Optional.of(history));
+            false,
+            false,
+            false,
+            OptionalInt.empty(),
+            false,
+            false,
+            false,
+            Optional.of(history),
+            false);
     this.ledger = new ExpectedChanges(cluster, features);
     this.clients = new EtcdClients(cluster);
     this.locks = new RetriedLocks(cluster, clients);
