@@ -51,7 +51,8 @@ public final class CommittedLogChecker {
     return entries.isEmpty() ? Position.ORIGIN : entries.getLast().position();
   }
 
-  private Entry entry(long index) {
+  /// A committed entry.
+  public Entry entry(long index) {
     return entries.get((int) (index - base) - 1);
   }
 

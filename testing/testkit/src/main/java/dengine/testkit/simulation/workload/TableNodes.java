@@ -99,6 +99,10 @@ final class TableNodes {
         .addedByOthers();
   }
 
+  long largestBatch() {
+    return largest.get();
+  }
+
   void heal() {
     healed = true;
   }

@@ -26,22 +26,26 @@ final class HeaderCheck {
 
   static void verify(EmbeddedEngine engine, String service) {
     try (StoredRows rows = new StoredRows(service).open(engine.store().rows())) {
-      Header header = Header.read(rows);
-      ServiceSummary summary = header.summary();
-      var stored =
-          new Counters(
-              summary.callers(),
-              summary.feedBytes(),
-              summary.timers(),
-              summary.timerBytes(),
-              summary.failedTimers(),
-              header.keyBytes());
-      Counters counted = count(rows);
-      if (!counted.equals(stored)) {
-        throw new Violation("the header has %s, but the rows have %s".formatted(stored, counted));
-      }
+      verify(rows);
     } catch (RejectedException replacing) {
       // The node is receiving a snapshot.
+    }
+  }
+
+  static void verify(StoredRows rows) {
+    Header header = Header.read(rows);
+    ServiceSummary summary = header.summary();
+    var stored =
+        new Counters(
+            summary.callers(),
+            summary.feedBytes(),
+            summary.timers(),
+            summary.timerBytes(),
+            summary.failedTimers(),
+            header.keyBytes());
+    Counters counted = count(rows);
+    if (!counted.equals(stored)) {
+      throw new Violation("the header has %s, but the rows have %s".formatted(stored, counted));
     }
   }
 

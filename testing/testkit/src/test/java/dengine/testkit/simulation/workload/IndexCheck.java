@@ -17,7 +17,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 
-/// Recomputes the entries and the counters of a [Library]'s indexes from its stored rows. They must
+/// Recomputes the entries and the counters of a service's indexes from its stored rows. They must
 /// be right at every revision, also during a build or a deletion.
 final class IndexCheck {
 
@@ -34,8 +34,8 @@ final class IndexCheck {
   }
 
   /// Closes the view.
-  static void verify(RowView view) {
-    try (StoredRows rows = new StoredRows(Library.NAME).open(view)) {
+  static void verify(RowView view, String service) {
+    try (StoredRows rows = new StoredRows(service).open(view)) {
       byte[] catalog = rows.get(Keys.of(Keys.CATALOG));
       int owned = catalog == null ? 0 : 1;
       for (StoredIndex index : IndexCatalog.decode(catalog).indexes()) {
@@ -94,7 +94,7 @@ final class IndexCheck {
     return new IndexSize(entries, bytes, rows.size() - entries);
   }
 
-  private static List<Write> all(StoredRows rows, byte[] prefix) {
+  static List<Write> all(StoredRows rows, byte[] prefix) {
     List<Write> all = new ArrayList<>();
     rows.forEach(prefix, Keys.endOf(prefix), (key, value) -> all.add(new Write(key, value)));
     return all;

@@ -251,7 +251,7 @@ public final class IndexesWorkload implements SystemUnderTest.Workload {
   private void verifyStore(SimulatedMachine machine) {
     if (cluster.plan().looksAtDisks() && machine.running() != null) {
       try {
-        IndexCheck.verify(engines.get(machine.id()).store().rows());
+        IndexCheck.verify(engines.get(machine.id()).store().rows(), Library.NAME);
         cluster.coverage().hit("store verified");
       } catch (RejectedException replacing) {
         // The node is receiving a snapshot.
