@@ -8,6 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dengine.api.ResultUnavailableException;
 import dengine.api.service.CommandRejectedException;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EngineParts;
+import dengine.machine.service.CallOrigin;
+import dengine.machine.session.Ticket;
+import dengine.tables.runner.Payload;
+import dengine.tables.runner.PurgeStep;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +21,29 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PurgeTest {
   @TempDir Path directory;
+
+  @Test
+  void aRetryDuringAPurgeLeavesNoCopyOfItsResult() {
+    try (var cluster = new TablesCluster(directory, 1).startAll(Site.FIRST)) {
+      EmbeddedEngine node = cluster.node(1);
+      var register = new Site.Register("ada", "erased@x");
+      node.service(Site.FIRST).submitOnce("1", register);
+      Site.change(node, put("ada", "", 0).clearValue());
+      TableService<?, ?> site = EngineParts.tables(node).all().getFirst();
+      byte[] json = site.types().encodeCommand(register);
+
+      long caller = 0;
+      for (PurgeStep step = PurgeStep.FIRST; step.phase() != PurgeStep.Phase.DONE; ) {
+        var ticket = new Ticket(++caller, 1, 1, node.node().appliedIndex());
+        site.submitRemote(register, json, ticket, new CallOrigin("", "1"), PATIENCE).join();
+        step =
+            DataTools.resultOf(
+                site.submit(new Payload.OfPurge(step), PATIENCE).join(), PurgeStep::decode);
+      }
+
+      assertThat(Site.stored(node)).noneMatch(row -> row.contains("erased@x"));
+    }
+  }
 
   @Test
   void nothingOfADeletedRowIsLeftAndItsRetriesStillDoNotRun() {

@@ -24,8 +24,10 @@ public record PurgeStep(Phase phase, long order, long lastEvent, byte[] from, by
   /// In the order in which they run.
   public enum Phase {
     START,
-    RESULTS,
     KEYS,
+
+    /// After the keys, because a retry copies the result of its key to its caller.
+    RESULTS,
 
     /// The runner refuses this step until the consumers have processed `lastEvent`.
     CONSUMERS,
@@ -69,13 +71,13 @@ public record PurgeStep(Phase phase, long order, long lastEvent, byte[] from, by
   /// @param sealed the order of the last sealed batch
   PurgeStep run(CallerRows callers, IdempotencyRows keys, FeedRows feed, long sealed, int maxRows) {
     return switch (phase) {
-      case START ->
-          new PurgeStep(Phase.RESULTS, sealed, feed.last(), Keys.of(Keys.KEY_EXPIRY), keys.end());
-      case RESULTS -> callers.dropResultsUpTo(order, maxRows) ? in(Phase.KEYS) : this;
+      case START -> new PurgeStep(Phase.KEYS, 0, feed.last(), Keys.of(Keys.KEY_EXPIRY), keys.end());
       case KEYS ->
           keys.dropResults(from, to, maxRows)
               .map(next -> new PurgeStep(phase, order, lastEvent, next, to))
-              .orElse(in(Phase.CONSUMERS));
+              // The open batch may have a copy of a key's result too.
+              .orElse(new PurgeStep(Phase.RESULTS, sealed + 1, lastEvent, to, to));
+      case RESULTS -> callers.dropResultsUpTo(order, maxRows) ? in(Phase.CONSUMERS) : this;
       case CONSUMERS -> in(Phase.EVENTS);
       case EVENTS -> feed.dropConsumedUpTo(lastEvent, maxRows) ? in(Phase.DONE) : this;
       case DONE -> this;
