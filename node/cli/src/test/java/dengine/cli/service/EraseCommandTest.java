@@ -1,21 +1,33 @@
 package dengine.cli.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Bytes;
+import dengine.api.QuotaExceededException;
 import dengine.api.service.Command;
+import dengine.cli.Shell;
 import dengine.cli.context.ExitCode;
+import dengine.cli.context.GrpcConnector;
 import dengine.client.GrpcClient;
 import dengine.client.ReplicaClient;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.ServiceReplica;
 import dengine.fixtures.Secret;
+import dengine.fixtures.TestPorts;
 import dengine.machine.Service;
 import dengine.machine.Table;
+import dengine.server.config.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -144,6 +156,69 @@ final class EraseCommandTest {
       assertThat(nodes.run("erase", "--accept-data-loss")).isEqualTo(ExitCode.REJECTED);
 
       assertThat(nodes.shell.err).contains(TOOLS);
+    }
+  }
+
+  @Test
+  @Tag("medium")
+  void onlyAnAdministratorErasesAndAFullQuotaIsNoObstacle() throws IOException {
+    String password = "a long password";
+    String file = Files.writeString(directory.resolve("password"), password).toString();
+    try (var nodes =
+        new ShopNodes(directory, 1, site, TOOLS, "true", "limits.max_data_size", "1MiB")) {
+      registerAndDelete(nodes);
+      EmbeddedEngine engine = nodes.engines.get(1);
+      for (String role : List.of("admin", "backup")) {
+        engine.admin().auth().addUser(role, password.toCharArray());
+        engine.admin().auth().grant(role, role);
+      }
+      engine.admin().auth().enable();
+      assertThatThrownBy(
+              () ->
+                  IntStream.range(0, 999)
+                      .forEach(i -> engine.client().put("k" + i, "v".repeat(50_000))))
+          .isInstanceOf(QuotaExceededException.class);
+
+      assertThat(
+              nodes.run("erase", "--accept-data-loss", "--user", "backup", "--password-file", file))
+          .isEqualTo(ExitCode.REJECTED);
+      assertThat(nodes.shell.err).contains("role admin");
+      nodes.output("erase", "--accept-data-loss", "--user", "admin", "--password-file", file);
+
+      assertThat(ADDRESS.filesIn(directory)).isEmpty();
+    }
+  }
+
+  static final class Names {
+    final Set<String> all = new TreeSet<>();
+  }
+
+  @Test
+  @Tag("medium")
+  void aServiceWithPlainFieldsLosesItsOldLogButIsReportedAsIncomplete() {
+    var names =
+        Service.of("names", Names::new)
+            .command(Register.class, (state, it, _) -> String.valueOf(state.all.add(it.name)))
+            .action(Leave.class, (state, it, _) -> state.all.remove(it.name));
+    String address = TestPorts.address();
+    var config =
+        ServerConfig.builder()
+            .set("cluster.listen_address", address)
+            .set("cluster.db_root_dir", directory.toString())
+            .set(TOOLS, "true")
+            .build();
+    Shell shell = new Shell();
+    shell.connector = new GrpcConnector();
+    try (var replica = ServiceReplica.start(config, names)) {
+      replica.submit(new Register(NAME.text(), ""), ShopNodes.LONG);
+      replica.submit(new Leave(NAME.text()), ShopNodes.LONG);
+      assertThat(NAME.filesIn(directory)).isNotEmpty();
+
+      int code = shell.run("erase", "--accept-data-loss", "-e", address, "-t", "30s");
+
+      assertThat(code).as(shell.err).isEqualTo(ExitCode.NEGATIVE);
+      assertThat(shell.out).contains("plain fields");
+      assertThat(NAME.filesIn(directory)).isEmpty();
     }
   }
 
