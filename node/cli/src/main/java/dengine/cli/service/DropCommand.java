@@ -3,6 +3,7 @@ package dengine.cli.service;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.Json;
+import dengine.cli.output.Sizes;
 import dengine.cli.output.Table;
 import dengine.cli.rows.DataCalls;
 import dengine.proto.v1.ServiceInfo;
@@ -68,24 +69,29 @@ final class DropCommand extends DataCommand {
   }
 
   private void show(ServiceInfo info, List<ServiceInfo.Table> tables) {
-    Table shown = new Table("TO DELETE", "COUNT");
-    tables.forEach(it -> shown.row("rows of " + text(it.getName()), String.valueOf(it.getRows())));
+    Table shown = new Table("TO DELETE", "COUNT", "SIZE");
+    tables.forEach(
+        it ->
+            shown.row(
+                "rows of " + text(it.getName()),
+                String.valueOf(it.getRows()),
+                it.hasBytes() ? Sizes.of(it.getBytes()) : "?"));
     var json =
         Json.object(
-            "service",
-            service,
-            "tables",
-            tables.stream()
-                .map(it -> Json.object("name", it.getName(), "rows", it.getRows()))
-                .toList());
+            "service", service, "tables", tables.stream().map(DropCommand::describe).toList());
     if (wholeService) {
       long events = Math.max(0, info.getLastEvent() - Math.max(1, info.getFirstEvent()) + 1);
-      shown.row("timers", String.valueOf(info.getTimers()));
-      shown.row("events", String.valueOf(events));
+      shown.row("timers", String.valueOf(info.getTimers()), "-");
+      shown.row("events", String.valueOf(events), "-");
       json.putAll(Json.object("timers", info.getTimers(), "events", events));
     }
     output.format.print(
         context, shown, json, tables.stream().map(it -> text(it.getName())).toList());
+  }
+
+  private static Object describe(ServiceInfo.Table table) {
+    Long bytes = table.hasBytes() ? table.getBytes() : null;
+    return Json.object("name", table.getName(), "rows", table.getRows(), "bytes", bytes);
   }
 
   @SuppressWarnings("SystemConsoleNull") // since Java 25 it is null again without a terminal
