@@ -67,6 +67,7 @@ final class DataToolsSimulationTest {
             "service back during its drop",
             "timer paused",
             "purged",
+            "purged result erased",
             "retry of a purged key",
             "retry of a purged ticket");
   }

@@ -12,6 +12,7 @@ import dengine.kv.rows.RowBatch;
 import dengine.machine.service.CallOrigin;
 import dengine.machine.service.Outcome;
 import dengine.machine.session.Ticket;
+import dengine.operations.erase.NodeEraser;
 import dengine.proto.v1.ChangeRowsRequest;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.DropRequest;
@@ -21,10 +22,12 @@ import dengine.tables.TableService;
 import dengine.tables.runner.Payload;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.machine.SimulatedCluster;
+import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.workload.DepotHistory.Change;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -255,6 +258,7 @@ final class DepotCalls {
   }
 
   void purge() {
+    Optional<String> purged = history(Depot.MAIN).lastResult();
     var checks = histories.stream().map(DepotHistory::purging).toList();
     anywhere(
         node ->
@@ -263,7 +267,34 @@ final class DepotCalls {
                 report -> {
                   purges++;
                   checks.forEach(it -> it.accept(report));
+                  if (report.isEmpty()) {
+                    purged.ifPresent(result -> erase(cluster.anyone(random), result));
+                  }
                 }));
+  }
+
+  private void erase(SimulatedMachine machine, String result) {
+    DepotNode.on(
+        machine,
+        node -> {
+          var eraser =
+              new NodeEraser(
+                  node.node(),
+                  Optional.of(node.engine().store()),
+                  node.tools()::purge,
+                  List.of(),
+                  List::of);
+          onSuccess(
+              eraser.eraseFiles(checkedIndex, DEADLINE),
+              report -> {
+                if (report.getRemainingCount() == 0) {
+                  var files = machine.disk().filesWith(result);
+                  history(Depot.MAIN)
+                      .check(files.isEmpty(), "erasing left " + result + " in " + files);
+                  cluster.coverage().hit("purged result erased");
+                }
+              });
+        });
   }
 
   /// Commits a batch that needs neither classes nor space. The result completes only on success.

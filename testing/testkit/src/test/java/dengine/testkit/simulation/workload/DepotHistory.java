@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -315,6 +316,14 @@ final class DepotHistory {
 
   NavigableMap<Long, Long> stamps(String table) {
     return now.stamps.get(table);
+  }
+
+  /// The result of the latest command that has taken effect.
+  Optional<String> lastResult() {
+    return applied.keySet().stream()
+        .filter(id -> !edits.containsKey(id))
+        .max(Long::compare)
+        .map(Depot::resultOf);
   }
 
   Schema schema() {
