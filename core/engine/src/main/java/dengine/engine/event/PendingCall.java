@@ -186,6 +186,11 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
       }
     }
 
+    /// What it adds to the pending bytes.
+    public long bytes() {
+      return bytes;
+    }
+
     /// See [dengine.engine.Node#attempt]. Called before the write is submitted.
     public void makeAttempt(long patience, boolean skipsQueue) {
       patienceNanos = patience;

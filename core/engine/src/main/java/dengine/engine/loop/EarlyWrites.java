@@ -26,12 +26,19 @@ final class EarlyWrites {
 
   /// Passes on the writes that fit, and fails the others.
   void release(Consumer<PendingCall.Write> propose) {
+    if (held.isEmpty()) {
+      return;
+    }
+    long waiting =
+        held.stream().filter(it -> !it.isDone()).mapToLong(PendingCall.Write::bytes).sum();
+    long ahead = Math.max(0, quota.pendingBytes().get() - waiting);
     for (PendingCall.Write write = held.poll(); write != null; write = held.poll()) {
       if (write.isDone()) {
         continue;
       }
-      NodeException rejection = quota.rejectionOf(write.command());
+      NodeException rejection = quota.rejectionOfPending(write.command(), ahead);
       if (rejection == null) {
+        ahead += write.bytes();
         propose.accept(write);
       } else {
         write.fail(rejection);

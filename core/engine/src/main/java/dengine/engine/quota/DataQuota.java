@@ -170,10 +170,17 @@ public final class DataQuota {
 
   /// The same for a caller that already knows [#bytesWritten].
   public @Nullable NodeException rejectionOf(byte[] command, long written) {
-    NodeException failure = rejectionByGrowth(command, written);
+    NodeException failure = rejectionByGrowth(command, written, pending.get());
     return failure != null || headroom.isEmpty() || written == 0 || takeHeadroom(written)
         ? failure
         : new NodeException.Refused(new Refusal.Overloaded(BUSY));
+  }
+
+  /// Checks a command again that is already counted as pending.
+  ///
+  /// @param ahead the bytes of the pending commands that come before it
+  public @Nullable NodeException rejectionOfPending(byte[] command, long ahead) {
+    return rejectionByGrowth(command, bytesWritten(command), ahead);
   }
 
   /// Whether less than a quarter of the quota is free, counting the writes in flight.
@@ -192,9 +199,9 @@ public final class DataQuota {
     return true;
   }
 
-  private @Nullable NodeException rejectionByGrowth(byte[] command, long written) {
+  private @Nullable NodeException rejectionByGrowth(byte[] command, long written, long ahead) {
     Capacity own = machine.capacity();
-    long before = own.usedBytes() + pending.get();
+    long before = own.usedBytes() + ahead;
     if (before + Math.max(command.length, written) <= Math.min(own.limitBytes(), leastCeiling)) {
       return null;
     }
@@ -210,7 +217,7 @@ public final class DataQuota {
     }
     for (Map.Entry<Integer, Report> peer : reports.entrySet()) {
       long ceiling = ceiling(peer.getKey(), peer.getValue());
-      if (lasting + pending.get() > ceiling && isVoter.test(peer.getKey())) {
+      if (lasting + ahead > ceiling && isVoter.test(peer.getKey())) {
         return lasting <= ceiling
             ? new NodeException.Refused(new Refusal.Overloaded(BUSY))
             : exceeded(peer.getKey(), peer.getValue().capacity());

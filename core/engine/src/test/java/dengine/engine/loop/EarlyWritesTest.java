@@ -27,7 +27,7 @@ final class EarlyWritesTest {
   void aNewLeaderChecksAWriteAgainOnceItHasAppliedItsPredecessorsWrites() {
     used = 800;
     PendingCall.Write large = write(150);
-    PendingCall.Write small = write(10);
+    PendingCall.Write small = write(100);
     assertThat(early.hold(large, true)).isTrue();
     assertThat(early.hold(small, false)).as("it must not overtake").isTrue();
 
