@@ -29,7 +29,9 @@ import dengine.tables.runner.IdempotencyRows;
 import dengine.tables.runner.Payload;
 import dengine.tables.runner.Runner;
 import dengine.tables.runner.RunnerParts;
+import dengine.tables.schema.Compatibility;
 import dengine.tables.schema.Schema;
+import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexGate;
 import dengine.tables.state.Keys;
 import dengine.tables.state.RowReader;
@@ -51,7 +53,8 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   /// The stored schema that queries have last checked.
   ///
   /// @param obstacle why this release cannot read the tables; null if it can
-  private record Checked(byte @Nullable [] schema, @Nullable String obstacle) {}
+  /// @param passes whether the obstacle ends with a drop that is in progress
+  private record Checked(byte @Nullable [] schema, @Nullable String obstacle, boolean passes) {}
 
   private final RunnerParts<S, E> parts;
   private final Definition<S, E> service;
@@ -66,7 +69,7 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   /// Whether a subscriber has to be woken once the store has a state again.
   private final AtomicBoolean hasWaitingReaders = new AtomicBoolean();
 
-  private volatile Checked checked = new Checked(null, null);
+  private volatile Checked checked = new Checked(null, null, false);
 
   TableService(RunnerParts<S, E> parts, TableServices.Setup node, long caller, Runnable wake) {
     this.parts = parts;
@@ -332,7 +335,7 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
         name,
         kind,
         rows -> {
-          requireReadable(rows.get(Keys.of(Keys.SCHEMA)));
+          requireReadable(rows);
           return function.apply(parts.stateOf(rows));
         },
         policy,
@@ -340,15 +343,21 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   }
 
   /// A release that has forgotten a declaration would return wrong results.
-  private void requireReadable(byte @Nullable [] schema) {
+  private void requireReadable(CallRows rows) {
+    byte[] schema = rows.get(Keys.of(Keys.SCHEMA));
     Checked last = checked;
     if (!Arrays.equals(last.schema, schema)) {
-      Optional<String> obstacle = service.compatibility(Schema.decode(schema)).obstacleToCommands();
-      last = new Checked(schema, obstacle.map(service::incompatible).orElse(null));
+      Compatibility compatibility = service.compatibility(Schema.decode(schema));
+      Optional<String> obstacle = compatibility.obstacleToCommands();
+      last =
+          new Checked(
+              schema, obstacle.map(service::incompatible).orElse(null), compatibility.awaitsDrop());
       checked = last;
     }
     if (last.obstacle != null) {
-      throw new IllegalStateException(last.obstacle);
+      throw last.passes
+          ? rows.refuse(new IndexGate.Obstacle(last.obstacle, true))
+          : new IllegalStateException(last.obstacle);
     }
   }
 

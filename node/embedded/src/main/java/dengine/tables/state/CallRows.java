@@ -194,7 +194,7 @@ public final class CallRows {
   }
 
   /// Voids the call, even if the application catches the exception that this returns.
-  synchronized RuntimeException refuse(IndexGate.Obstacle why) {
+  public synchronized RuntimeException refuse(IndexGate.Obstacle why) {
     obstacle = why;
     return new ClusterUnavailableException(why.message());
   }
