@@ -8,6 +8,7 @@ import dengine.engine.spi.DigestMismatchException;
 import dengine.raft.MembershipChange;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -246,6 +247,24 @@ final class RepairTest extends SumsFixture {
     until(() -> nodes.keySet().stream().allMatch(id -> stateOf(id, id) == State.DISPUTED));
     assertThat(write("1")).isEqualTo(6);
     assertThat(nodes.values()).allMatch(node -> node.replicas().agreedIndex() < index);
+  }
+
+  @Test
+  @Tag("medium")
+  void nothingIsErasedUnlessTheStatesAgree() {
+    startWith(5);
+    Node node = nodes.get(follower());
+    Duration hang = Duration.ofSeconds(60);
+    assertThat(node.services().obstaclesToErasing(node.appliedIndex(), hang).join()).isEmpty();
+    sums.forEach((id, machine) -> machine.digestOffset = id);
+    write("1");
+    long index = onLeader(Node::appliedIndex);
+
+    var purge = node.services().obstaclesToErasing(index, hang);
+    var files = node.services().erase(index, hang, CompletableFuture::new);
+
+    assertThat(purge.join()).singleElement().asString().contains("a repair may need");
+    assertThat(files.join()).singleElement().asString().contains("a repair may need");
   }
 
   @Test

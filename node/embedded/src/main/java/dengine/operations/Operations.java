@@ -27,6 +27,7 @@ import dengine.operations.console.ClusterPage;
 import dengine.operations.console.StoreAccess;
 import dengine.operations.erase.NodeEraser;
 import dengine.operations.erase.OutsideCopies;
+import dengine.operations.erase.ServiceLeftovers;
 import dengine.operations.http.HttpEndpoints;
 import dengine.operations.http.HttpReply;
 import dengine.operations.tools.NodeDataEditor;
@@ -255,8 +256,8 @@ public final class Operations {
         new NodeEraser(
             running.node(),
             running.keys().map(StoreAccess::store),
-            patience -> running.tables().orElseThrow().data().purge(patience),
-            running.services(),
+            patience -> ServiceLeftovers.purge(running.tables().orElseThrow(), patience),
+            () -> running.stored().map(ServiceLeftovers::describe).orElse(List.of()),
             () -> OutsideCopies.of(settings));
     ErasureRpcs.serve(port, settings.dataTools() ? eraser : null, users);
   }

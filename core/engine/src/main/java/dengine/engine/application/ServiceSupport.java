@@ -89,6 +89,10 @@ public interface ServiceSupport {
   CompletableFuture<List<String>> erase(
       long index, Duration patience, Supplier<CompletableFuture<ErasedState>> eraseState);
 
+  /// Waits until a majority has confirmed this node's state at an index or later. Completes with
+  /// the reason if that does not happen in time, or if the state of any member is in doubt.
+  CompletableFuture<List<String>> obstaclesToErasing(long index, Duration patience);
+
   /// Stops the node because of an error.
   void stopNode(Throwable cause);
 }

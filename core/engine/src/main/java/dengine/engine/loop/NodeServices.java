@@ -101,13 +101,21 @@ public final class NodeServices implements ServiceSupport {
   @Override
   public CompletableFuture<List<String>> erase(
       long index, Duration patience, Supplier<CompletableFuture<ErasedState>> eraseState) {
-    EventLoop.Components parts = loop.components();
-    var host =
-        new NodeSnapshots.ErasureHost(
-            parts.applier(),
-            parts.writer(),
-            () -> Optional.ofNullable(loop.replicas().outOfService()));
-    return parts.snapshots().erase(host, index, patience, eraseState);
+    return loop.components().snapshots().erase(erasureHost(), index, patience, eraseState);
+  }
+
+  @Override
+  public CompletableFuture<List<String>> obstaclesToErasing(long index, Duration patience) {
+    return loop.components().snapshots().obstaclesToErasing(erasureHost(), index, patience);
+  }
+
+  private NodeSnapshots.ErasureHost erasureHost() {
+    return new NodeSnapshots.ErasureHost(
+        loop.components().applier(),
+        loop.components().writer(),
+        () -> Optional.ofNullable(loop.replicas().outOfService()),
+        loop.replicas().feed()::current,
+        loop.replicas().comparesDigests);
   }
 
   @Override

@@ -104,7 +104,7 @@ public final class ReplicaCoordinator {
   private final Divergences divergences = new Divergences();
 
   private StateOrigin.Stored storedOrigin;
-  private boolean comparesDigests;
+  volatile boolean comparesDigests;
   private boolean stopping;
   private boolean leaving;
   private boolean announcedDrain;

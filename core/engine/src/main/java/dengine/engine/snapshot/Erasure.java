@@ -2,6 +2,7 @@ package dengine.engine.snapshot;
 
 import static java.util.stream.Collectors.joining;
 
+import dengine.engine.ReplicaStatus;
 import dengine.engine.file.ErasableSnapshots;
 import dengine.engine.file.ErasedState;
 import dengine.engine.spi.SnapshotStore;
@@ -16,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -68,46 +70,47 @@ final class Erasure {
   private @Nullable Snapshot verified;
   private List<Path> leftFiles = List.of();
 
+  /// Only confirms the state at an index, unless [#thenErase] is called.
   Erasure(
       SnapshotContext node,
       NodeSnapshots snapshots,
       NodeSnapshots.ErasureHost host,
       long index,
-      Duration patience,
-      Supplier<CompletableFuture<ErasedState>> eraseState) {
+      Duration patience) {
     this.node = node;
     this.snapshots = snapshots;
     this.host = host;
     this.patienceNanos = patience.toNanos();
     awaitApplied(() -> index);
+    awaitAgreement(() -> index);
+  }
+
+  /// Adds the steps that change files.
+  Erasure thenErase(Supplier<CompletableFuture<ErasedState>> eraseState) {
     steps.add(new Step(polling(this::startCleanLog, this::logStarted), null));
     steps.add(new Step(polling(eraseState, this::stateErased), null));
     awaitApplied(() -> lastOldEntry.index());
+    awaitAgreement(() -> lastOldEntry.index());
     steps.add(new Step(polling(this::takeSnapshot, unused -> keepOnlyVerified()), null));
     steps.add(
         new Step(this::releaseLog, () -> "the old log is kept for a member that is catching up"));
     steps.add(new Step(polling(this::deleteLog, this::logDeleted), this::describeLeftFiles));
     steps.add(new Step(this::deleteUnlisted, this::describeLeftFiles));
+    steps.add(new Step(this::reportOtherStates, null));
+    return this;
   }
 
   /// Takes the steps that are possible now, and returns the time of the next call.
   long work() {
     try {
       while (!steps.isEmpty()) {
-        host.outOfService()
-            .get()
-            .ifPresent(
-                why -> {
-                  throw new Abandoned("the node is " + why);
-                });
+        requireSoundStates();
         if (!steps.getFirst().isDone.getAsBoolean()) {
           return waitFor(steps.getFirst());
         }
         steps.removeFirst();
         isWaiting = false;
       }
-      requireNothingReceived();
-      reportOtherStates();
     } catch (Throwable failure) {
       Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
       remaining.add("erasing did not finish: " + Objects.requireNonNull(cause).getMessage());
@@ -146,6 +149,28 @@ final class Erasure {
             () ->
                 "the node is behind: it has applied entry %d, but needs %d"
                     .formatted(host.applier().applied(), index.getAsLong())));
+  }
+
+  /// If this state is wrong, the old snapshot and the log may be the only way to the right one.
+  private void awaitAgreement(LongSupplier index) {
+    steps.add(
+        new Step(
+            () -> !host.hasDigest() || host.replicas().get().agreedIndex() >= index.getAsLong(),
+            () -> "no majority has confirmed this node's state; see 'dengine status'"));
+  }
+
+  private void requireSoundStates() {
+    Optional<String> outOfService = host.outOfService().get();
+    if (outOfService.isPresent()) {
+      throw new Abandoned("the node is " + outOfService.get());
+    }
+    for (ReplicaStatus.Member member : host.replicas().get().members()) {
+      if (member.state().isAlarming()) {
+        throw new Abandoned(
+            "the state of node %d is %s, and a repair may need the old data; see 'dengine status'"
+                .formatted(member.id(), member.state().name().toLowerCase(Locale.ROOT)));
+      }
+    }
   }
 
   private CompletableFuture<Optional<Position>> startCleanLog() {
@@ -193,6 +218,7 @@ final class Erasure {
               + unreadable.getMessage()
               + ")");
     }
+    requireSoundStates(); // reading may have taken long
     snapshots.taker().deleteOld(Math.min(position.index(), host.applier().applied()), 1);
     requireNothingReceived();
     if (node.store().list().size() > 1 || position.index() > host.applier().applied()) {
@@ -245,12 +271,14 @@ final class Erasure {
         + (more > 0 ? " and " + more + " more" : "");
   }
 
-  private void reportOtherStates() {
+  private boolean reportOtherStates() {
+    requireNothingReceived();
     for (Path copy : files().otherStates()) {
       if (!stateDirectory.equals(Optional.of(copy.toAbsolutePath().normalize()))) {
         remaining.add(copy + " may hold an earlier state; delete it if it is no longer needed");
       }
     }
+    return true;
   }
 
   private ErasableSnapshots files() {

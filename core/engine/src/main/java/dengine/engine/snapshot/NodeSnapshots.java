@@ -2,6 +2,7 @@ package dengine.engine.snapshot;
 
 import dengine.engine.NodeException;
 import dengine.engine.NodeStatus;
+import dengine.engine.ReplicaStatus;
 import dengine.engine.SnapshotActivity;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotUpkeep;
@@ -39,7 +40,11 @@ public final class NodeSnapshots {
   ///
   /// @param outOfService why the node's state cannot be trusted; empty if it can
   public record ErasureHost(
-      Applier applier, LogWriter writer, Supplier<Optional<String>> outOfService) {}
+      Applier applier,
+      LogWriter writer,
+      Supplier<Optional<String>> outOfService,
+      Supplier<ReplicaStatus> replicas,
+      boolean hasDigest) {}
 
   private final SnapshotContext node;
   private final SnapshotStore store;
@@ -117,7 +122,16 @@ public final class NodeSnapshots {
       long index,
       Duration patience,
       Supplier<CompletableFuture<ErasedState>> eraseState) {
-    Erasure erasure = new Erasure(node, this, host, index, patience, eraseState);
+    return run(new Erasure(node, this, host, index, patience).thenErase(eraseState));
+  }
+
+  /// See [dengine.engine.application.ServiceSupport#obstaclesToErasing].
+  public CompletableFuture<List<String>> obstaclesToErasing(
+      ErasureHost host, long index, Duration patience) {
+    return run(new Erasure(node, this, host, index, patience));
+  }
+
+  private CompletableFuture<List<String>> run(Erasure erasure) {
     taker.add(erasure);
     return erasure.result;
   }

@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -52,12 +51,7 @@ final class ClusterErasure {
     PurgeResponse purged = purge();
     List<Finding> findings = new ArrayList<>(eraseMembers(purged.getIndex()));
     purged.getRemainingList().forEach(it -> findings.add(new Finding(CLUSTER, Kind.REMAINS, it)));
-    for (var timers : new TreeMap<>(purged.getPendingTimersMap()).entrySet()) {
-      String detail =
-          "the service %s keeps the payloads of its pending timers (%s)"
-              .formatted(timers.getKey(), timers.getValue());
-      findings.add(new Finding(CLUSTER, Kind.NOTE, detail));
-    }
+    purged.getNotesList().forEach(it -> findings.add(new Finding(CLUSTER, Kind.NOTE, it)));
     findings.add(
         new Finding(
             "elsewhere",

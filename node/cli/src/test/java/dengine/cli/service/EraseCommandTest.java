@@ -147,7 +147,9 @@ final class EraseCommandTest {
       assertThat(nodes.output("erase", "--accept-data-loss", "--accept-copies", "-o", "value"))
           .startsWith("complete");
     }
-    assertThat(audit).content().contains("Erasure/Purge", "Erasure/EraseFiles");
+    assertThat(audit)
+        .content()
+        .contains("Erasure/Purge what=- result=ok", "Erasure/EraseFiles what=- result=started");
   }
 
   @Test
@@ -186,6 +188,19 @@ final class EraseCommandTest {
       nodes.output("erase", "--accept-data-loss", "--user", "admin", "--password-file", file);
 
       assertThat(ADDRESS.filesIn(directory)).isEmpty();
+    }
+  }
+
+  @Test
+  @Tag("medium")
+  void aRetiredServiceAndItsTimersAreNoted() {
+    try (var nodes = new ShopNodes(directory, 1, TOOLS, "true")) {
+      nodes.engines.get(1).service(nodes.service).submit(new ShopNodes.Remind("a"), ShopNodes.LONG);
+      nodes.deploy(1, site);
+
+      assertThat(nodes.output("erase", "--accept-data-loss"))
+          .contains("the retired service shop", "shop keeps the payloads")
+          .doesNotContain("site");
     }
   }
 

@@ -93,6 +93,11 @@ public final class FeedDoubts {
     return rewindTo == NEVER || isWrong(leader) ? OptionalLong.empty() : OptionalLong.of(rewindTo);
   }
 
+  /// Whether a leader has yet to move the consumers back.
+  public synchronized boolean awaitsRewind() {
+    return rewindTo != NEVER;
+  }
+
   /// The consumers have been moved back. Nodes may differ in what they last compared, so any
   /// healthy leader's choice counts.
   @SuppressWarnings("NonAtomicVolatileUpdate") // under the monitor

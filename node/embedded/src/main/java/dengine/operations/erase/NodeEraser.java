@@ -3,11 +3,11 @@ package dengine.operations.erase;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dengine.api.ClusterUnavailableException;
+import dengine.api.InvalidRequestException;
 import dengine.engine.Node;
 import dengine.engine.file.ErasedState;
 import dengine.grpc.call.WireError;
 import dengine.grpc.service.ErasureRpcs;
-import dengine.grpc.service.ReplicatedService;
 import dengine.kv.KeyValueStore;
 import dengine.kv.command.CommandEncoder;
 import dengine.proto.v1.EraseFilesResponse;
@@ -16,12 +16,10 @@ import dengine.proto.v1.ServiceInfo;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /// A node's part in `dengine erase`. Thread-safe.
 public final class NodeEraser implements ErasureRpcs.Eraser {
@@ -33,18 +31,18 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
   private final Node node;
   private final Optional<KeyValueStore> store;
   private final Function<Duration, CompletableFuture<List<String>>> purgeTables;
-  private final List<ReplicatedService> services;
+  private final Supplier<List<ServiceInfo>> services;
   private final Supplier<List<String>> copies;
 
   /// @param store empty for a replica
   /// @param purgeTables drops old results and consumed events, and says what it had to keep
-  /// @param services those whose timers are reported
+  /// @param services describes all stored services; may wait for the disk
   /// @param copies see [OutsideCopies]; may wait for the disk
   public NodeEraser(
       Node node,
       Optional<KeyValueStore> store,
       Function<Duration, CompletableFuture<List<String>>> purgeTables,
-      List<ReplicatedService> services,
+      Supplier<List<ServiceInfo>> services,
       Supplier<List<String>> copies) {
     this.node = node;
     this.store = store;
@@ -55,9 +53,27 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
 
   @Override
   public CompletableFuture<PurgeResponse> purge(Duration patience) {
-    var response = PurgeResponse.newBuilder();
+    logStart("purge");
     return currentIndex(patience)
-        .thenComposeAsync(unused -> purgeServices(patience), node::executeCallback)
+        .thenCompose(index -> node.services().obstaclesToErasing(index, patience))
+        .exceptionally(why -> List.of(String.valueOf(WireError.unwrap(why).getMessage())))
+        .thenComposeAsync(
+            obstacles -> {
+              if (!obstacles.isEmpty()) {
+                throw new InvalidRequestException(String.join("; ", obstacles));
+              }
+              return purgeConfirmed(patience);
+            },
+            node::executeCallback);
+  }
+
+  private void logStart(String action) {
+    LOG.log(Level.WARNING, () -> "event=intervention node=" + node.id() + " action=" + action);
+  }
+
+  private CompletableFuture<PurgeResponse> purgeConfirmed(Duration patience) {
+    var response = PurgeResponse.newBuilder();
+    return purgeServices(patience)
         .thenAccept(response::addAllRemaining)
         .thenCompose(unused -> currentIndex(patience))
         .thenCompose(
@@ -68,16 +84,12 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
                 throw new ClusterUnavailableException(
                     "the history could not be dropped: " + WireError.unwrap(failure).getMessage());
               }
-              return response.setIndex(index).putAllPendingTimers(pendingTimers()).build();
+              return response
+                  .setIndex(index)
+                  .addAllNotes(ServiceLeftovers.notes(services.get()))
+                  .build();
             },
             node::executeCallback);
-  }
-
-  private Map<String, Long> pendingTimers() {
-    return services.stream()
-        .map(service -> service.inspector().describe())
-        .filter(service -> service.getTimers() > 0)
-        .collect(Collectors.toMap(ServiceInfo::getName, ServiceInfo::getTimers));
   }
 
   /// An index that this node has applied, and that covers every write acknowledged so far.
@@ -117,6 +129,7 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
 
   @Override
   public CompletableFuture<EraseFilesResponse> eraseFiles(long index, Duration patience) {
+    logStart("erase-files");
     Supplier<CompletableFuture<ErasedState>> eraseState =
         () ->
             CompletableFuture.supplyAsync(() -> eraseStore(index, patience), node::executeCallback);

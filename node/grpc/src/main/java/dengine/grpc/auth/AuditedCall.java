@@ -10,9 +10,11 @@ import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.ChangeUsersRequest;
 import dengine.proto.v1.DrainRequest;
 import dengine.proto.v1.DropRequest;
+import dengine.proto.v1.EraseFilesRequest;
 import dengine.proto.v1.ExportRowsRequest;
 import dengine.proto.v1.InterveneRequest;
 import dengine.proto.v1.PauseRequest;
+import dengine.proto.v1.PurgeRequest;
 import dengine.proto.v1.RowChange;
 import dengine.proto.v1.SignInRequest;
 import dengine.proto.v1.TransferLeadershipRequest;
@@ -75,6 +77,9 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       @Override
       public void onMessage(T request) {
         subject = subject(request);
+        if (request instanceof PurgeRequest || request instanceof EraseFilesRequest) {
+          write("started"); // the node may crash, or the caller may leave, before such a call ends
+        }
         super.onMessage(request);
       }
     };
@@ -90,13 +95,17 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   @Override
   public void close(Status status, Metadata trailers) {
+    write(status.isOk() ? result : status.getCode().name());
+    super.close(status, trailers);
+  }
+
+  private void write(String outcome) {
     AuditLog.write(
         caller,
         RemoteAddressInterceptor.host(getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
         getMethodDescriptor().getFullMethodName(),
         subject,
-        status.isOk() ? result : status.getCode().name());
-    super.close(status, trailers);
+        outcome);
   }
 
   /// Whom or what the request is about, without passwords. Other requests may hold values.

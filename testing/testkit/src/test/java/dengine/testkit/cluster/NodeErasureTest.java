@@ -13,6 +13,7 @@ import dengine.api.TransactionResult;
 import dengine.api.WatchOptions;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
+import dengine.embedded.EngineTables;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.file.PortableFiles;
 import dengine.engine.spi.MetaStore;
@@ -21,7 +22,10 @@ import dengine.fixtures.Secret;
 import dengine.kv.command.CommandEncoder;
 import dengine.kv.command.WriteId;
 import dengine.kv.dedup.EvictedResult;
+import dengine.machine.Service;
+import dengine.machine.Table;
 import dengine.operations.erase.NodeEraser;
+import dengine.operations.erase.ServiceLeftovers;
 import dengine.storage.Disk;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
@@ -36,10 +40,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Erasing on one node with real files, and what can get in its way.
+@Tag("medium")
 final class NodeErasureTest {
   private static final Duration HANG = Duration.ofSeconds(60);
   private static final Secret SECRET = Secret.of(1);
@@ -167,6 +173,28 @@ final class NodeErasureTest {
     assertThat(evidence).exists();
   }
 
+  record Site(Table<String, String> users) {}
+
+  @Test
+  void eventsAreKeptUntilTheConsumersHaveBeenMovedBackAfterARepair(@TempDir Path other) {
+    var site = Service.transactional("site", Site.class);
+    try (var node = EmbeddedEngine.builder(EngineConfig.of(other)).service(site).start()) {
+      node.waitReady(HANG);
+      var tables = EngineTables.of(node);
+      var doubts = tables.all().getFirst().monitor().doubts;
+      doubts.diverged(node.nodeId(), 0);
+      await().until(doubts::awaitsRewind);
+
+      assertThat(ServiceLeftovers.purge(tables, HANG).join())
+          .singleElement()
+          .asString()
+          .contains("moved back");
+
+      doubts.recovered(node.nodeId(), node.node().appliedIndex());
+      await().until(() -> ServiceLeftovers.purge(tables, HANG).join().isEmpty());
+    }
+  }
+
   private void assertErases() {
     assertThat(erase(HANG)).isEmpty();
     assertThat(SECRET.filesIn(directory)).isEmpty();
@@ -181,12 +209,11 @@ final class NodeErasureTest {
             engine.node(),
             Optional.of(engine.store()),
             unused -> CompletableFuture.completedFuture(List.of()),
-            List.of(),
+            List::of,
             List::of);
-    return eraser
-        .eraseFiles(eraser.purge(HANG).join().getIndex(), patience)
-        .join()
-        .getRemainingList();
+    long index = eraser.purge(HANG).join().getIndex();
+    assertThat(engine.node().services().obstaclesToErasing(index, HANG).join()).isEmpty();
+    return eraser.eraseFiles(index, patience).join().getRemainingList();
   }
 
   private void start() {

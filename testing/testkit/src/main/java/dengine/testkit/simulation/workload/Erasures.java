@@ -35,7 +35,7 @@ final class Erasures implements Activity {
     this.cluster = cluster;
     this.random = new SplittableRandom(~cluster.plan().seed() * 83);
     this.visits = new LeaderVisits(cluster, random, this::act);
-    this.patience = cluster.parameters().deadline();
+    this.patience = cluster.parameters().deadline().plusSeconds(3); // digests take a second
   }
 
   @Override
@@ -69,7 +69,7 @@ final class Erasures implements Activity {
         engine.node(),
         Optional.of(engine.store()),
         unused -> CompletableFuture.completedFuture(List.of()),
-        List.of(),
+        List::of,
         List::of);
   }
 

@@ -282,7 +282,7 @@ final class DepotCalls {
                   node.node(),
                   Optional.of(node.engine().store()),
                   node.tools()::purge,
-                  List.of(),
+                  List::of,
                   List::of);
           onSuccess(
               eraser.eraseFiles(checkedIndex, DEADLINE),
