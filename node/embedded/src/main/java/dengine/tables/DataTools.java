@@ -86,7 +86,9 @@ public final class DataTools {
 
   /// Starts to delete a table or a service.
   public CompletableFuture<DropResponse> drop(DropRequest request, Duration deadline) {
-    if (!request.getWholeService() && request.getTable().isEmpty()) {
+    if (!request.getWholeService()
+        && request.getTable().isEmpty()
+        && request.getStoredTable().isEmpty()) {
       return CompletableFuture.failedFuture(
           new InvalidRequestException("name a table, or ask for the whole service"));
     }
@@ -96,7 +98,9 @@ public final class DataTools {
           DropResponse done = resultOf(outcome, DropResponse::parseFrom);
           if (!request.getDryRun()) {
             String action =
-                request.hasTable() ? "drop-table table=" + request.getTable() : "drop-service";
+                request.getWholeService()
+                    ? "drop-service"
+                    : "drop-table table=" + done.getStoredTable();
             LOG.log(
                 System.Logger.Level.WARNING,
                 "event=intervention service=%s action=%s".formatted(request.getService(), action));

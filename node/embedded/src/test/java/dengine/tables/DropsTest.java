@@ -11,7 +11,9 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.proto.v1.DropRequest;
+import dengine.proto.v1.DropResponse;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -96,6 +98,45 @@ class DropsTest {
       cluster.startAll(other).leader().service(other).submit(new Site.Fill(0));
       long rows = cluster.leader().service(other).read(site -> site.users().size());
       assertThat(rows).isOne();
+    }
+  }
+
+  record Both(Table<Long, Long> a, Table<Long, Long> b) {}
+
+  record Renamed(Table<Long, Long> a) {}
+
+  @Test
+  @Tag("medium")
+  void aRepeatedDropSparesTheTableThatInheritsTheName() {
+    try (var cluster = new TablesCluster(directory, 1)) {
+      for (Service<?, ?> release :
+          List.of(
+              Service.transactional("site", Both.class),
+              Service.transactional("site", Renamed.class)
+                  .removed(Renamed.class, "a")
+                  .renamed(Renamed.class, "b", "a"))) {
+        cluster.startAll(release);
+        await()
+            .atMost(PATIENCE)
+            .ignoreExceptions()
+            .until(() -> !Site.change(cluster.node(1)).hasFault());
+      }
+      DataTools tools = Site.tools(cluster.startAll().node(1));
+      var request = DropRequest.newBuilder().setService("site").setTable("a").setDryRun(true);
+      DropResponse checked =
+          await()
+              .atMost(PATIENCE)
+              .ignoreExceptions()
+              .until(() -> tools.drop(request.build(), PATIENCE).join(), it -> true);
+      assertThatThrownBy(() -> drop(cluster.node(1), "a")).hasMessageContaining("stored_table");
+      request.setStoredTable(checked.getStoredTable()).setDryRun(false);
+
+      for (int attempt = 0; attempt < 2; attempt++) {
+        assertThat(tools.drop(request.build(), PATIENCE).join().getStoredTable()).isEqualTo("b");
+        await().atMost(PATIENCE).until(() -> !tools.schemaOf("site").hasUnfinishedDrop());
+      }
+
+      assertThat(tools.schemaOf("site").elements()).map(it -> it.table()).containsOnly("a");
     }
   }
 }

@@ -1,6 +1,7 @@
 package dengine.json;
 
 import java.io.IOException;
+import java.util.AbstractMap;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -12,7 +13,29 @@ import org.jspecify.annotations.Nullable;
 
 /// A record or a sealed interface without its class, as a map by stored names.
 final class FieldsShape implements Shape {
-  private record Field(String stored, FieldName name, Shape shape) {}
+  private record Field(String stored, FieldName name, Shape shape, SchemaJson.Part part) {}
+
+  /// The fields of one value, which unlike the entries of a map have no meaningful order.
+  final class Values extends AbstractMap<String, @Nullable Object> {
+    private final Map<String, @Nullable Object> fields;
+
+    private Values(Map<String, @Nullable Object> fields) {
+      this.fields = fields;
+    }
+
+    @Override
+    public Set<Map.Entry<String, @Nullable Object>> entrySet() {
+      return fields.entrySet();
+    }
+
+    /// Whether the application would read something else if one of these fields were left out.
+    boolean needs(String stored) {
+      SchemaJson.Part part = Objects.requireNonNull(byStoredName.get(stored)).part;
+      return !isVariant
+          && part.isLive()
+          && !SchemaValues.isDefault(fields.get(stored), part.type());
+    }
+  }
 
   private final boolean isVariant;
   private final Set<String> columns;
@@ -31,7 +54,7 @@ final class FieldsShape implements Shape {
 
   void add(String stored, SchemaJson.Part part, Shape shape) {
     String name = Objects.requireNonNullElse(part.name(), stored);
-    Field field = new Field(stored, new FieldName(name), shape);
+    Field field = new Field(stored, new FieldName(name), shape, part);
     byStoredName.put(stored, field);
     byName.put(name, field);
     if (part.isRequired() && !isVariant) {
@@ -68,7 +91,7 @@ final class FieldsShape implements Shape {
         throw new JsonException("expected exactly one of the variants " + byName.keySet());
       }
     }
-    return values;
+    return new Values(values);
   }
 
   /// Reads a name. Returns null if it has skipped an empty column of another type.

@@ -18,6 +18,7 @@ final class ImportedScalars {
   private static final String NOT_ROUNDED =
       " (in plain digits from 2^53 on, where a tool may have rounded it)";
   private static final Pattern MIDNIGHT = Pattern.compile("[T ]00:00(?::00(?:\\.0{1,9})?)?\\z");
+  private static final Pattern COMPACT_OFFSET = Pattern.compile("([+-]\\d{2})(\\d{2})\\z");
 
   private ImportedScalars() {}
 
@@ -61,7 +62,7 @@ final class ImportedScalars {
 
   /// Only `Instant.parse` reads the whole range, and only the other one reads the offset `+01`.
   private static Object instant(String text) {
-    String iso = text.replace(' ', 'T');
+    String iso = COMPACT_OFFSET.matcher(text.replace(' ', 'T')).replaceFirst("$1:$2");
     boolean hasSeconds = iso.indexOf(':') != iso.lastIndexOf(':');
     return iso.endsWith("Z") && hasSeconds
         ? Instant.parse(iso)

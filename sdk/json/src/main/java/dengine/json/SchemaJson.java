@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +17,9 @@ public final class SchemaJson {
   ///
   /// @param type a type or a detail of [SchemaPaths]
   /// @param isRequired whether a record must have this component
+  /// @param isLive whether it is known that no release has removed it
   /// @param name what a component or a constant is written as; null for its stored name
-  public record Part(String type, boolean isRequired, @Nullable String name) {}
+  public record Part(String type, boolean isRequired, boolean isLive, @Nullable String name) {}
 
   private final Shape shape;
 
@@ -54,11 +56,22 @@ public final class SchemaJson {
   }
 
   /// Whether the values that fill two arrays from an offset on differ at most in the order of
-  /// their fields, in whitespace and in escapes.
-  public static boolean isSame(byte[] one, byte[] other, int from) throws IOException {
+  /// their records' fields, in whitespace and in escapes.
+  public boolean isSame(byte[] one, byte[] other, int from) throws IOException {
     Shape any = new UntypedShape();
     return Objects.equals(
-        JsonInput.of(Dialect.ROW, one, from).value(any),
-        JsonInput.of(Dialect.ROW, other, from).value(any));
+            JsonInput.of(Dialect.ROW, one, from).value(any),
+            JsonInput.of(Dialect.ROW, other, from).value(any))
+        && SchemaValues.haveSameOrder(read(one, from), read(other, from));
+  }
+
+  /// The path of a live field that a replacement lacks, although the old value has more than the
+  /// default there. Both fill their arrays from an offset on.
+  public Optional<String> erasedField(byte[] old, byte[] next, int from) throws IOException {
+    return SchemaValues.erasedField(read(old, from), read(next, from));
+  }
+
+  private @Nullable Object read(byte[] json, int from) throws IOException {
+    return JsonInput.of(Dialect.ROW, json, from).value(shape);
   }
 }

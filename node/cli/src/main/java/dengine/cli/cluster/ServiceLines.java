@@ -13,7 +13,10 @@ final class ServiceLines {
 
   static String text(ServiceStatus service) {
     StringJoiner line = new StringJoiner("; ", "Service " + service.getName() + ": ", ".");
-    line.add(Sizes.of(service.getBytes(), service.getEstimated()));
+    line.add(
+        service.hasBytes()
+            ? Sizes.of(service.getBytes(), service.getEstimated())
+            : "size not shown");
     if (service.getDropping()) {
       return line.add("it is being dropped").toString();
     }
@@ -39,7 +42,7 @@ final class ServiceLines {
   static Map<String, @Nullable Object> json(ServiceStatus service) {
     return Json.object(
         "name", service.getName(),
-        "bytes", service.getBytes(),
+        "bytes", service.hasBytes() ? service.getBytes() : null,
         "estimated", service.getEstimated(),
         "unused", service.getUnused(),
         "dropping", service.getDropping(),

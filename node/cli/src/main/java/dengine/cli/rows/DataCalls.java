@@ -111,20 +111,31 @@ public final class DataCalls implements AutoCloseable {
     return change(changes, Kind.REPEATABLE);
   }
 
-  /// Starts a drop, or only checks it.
+  /// Checks a drop, and returns the request that drops exactly this, however often it is sent.
   ///
   /// @param table null for the whole service
-  public void drop(@Nullable String table, boolean dryRun) {
+  public DropRequest checkDrop(@Nullable String table) {
     DropRequest.Builder request =
-        DropRequest.newBuilder().setService(target.service).setDryRun(dryRun);
-    DropRequest built =
+        DropRequest.newBuilder().setService(target.service).setDryRun(true);
+    DropRequest dryRun =
         (table == null ? request.setWholeService(true) : request.setTable(table)).build();
-    var _ = call(dryRun ? Kind.DRY_RUN : Kind.REPEATABLE, node -> node.drop(built));
+    String stored = call(Kind.DRY_RUN, node -> node.drop(dryRun)).getStoredTable();
+    return (table == null ? request : request.setStoredTable(stored)).setDryRun(false).build();
+  }
+
+  /// Starts a drop that [#checkDrop] has returned.
+  public void drop(DropRequest checked) {
+    var _ = call(Kind.REPEATABLE, node -> node.drop(checked));
   }
 
   /// The message of a fault, with the option that would avoid it.
   public static String explain(RowFault fault) {
     String message = fault.getMessage();
+    if (message.startsWith("conversions is missing")) {
+      return message
+          + ". Pass --conversions N, where N is the number of converted(...) steps that this table"
+          + " had in the release that the file comes from, or 0 if it had none";
+    }
     return message.endsWith("the field is missing")
         ? message + "; add it, or pass --allow-missing-fields for rows from an earlier release"
         : message;

@@ -49,13 +49,20 @@ public final class RowImport implements AutoCloseable {
 
   /// Changes nothing, and returns what [#write] would do.
   ///
+  /// @param conversions of the rows that do not state theirs
   /// @throws CommandException if the file cannot be imported
-  public Counts check(RowFile file) throws IOException {
+  public Counts check(RowFile file, @Nullable Integer conversions) throws IOException {
     long size = Files.size(file.path());
     FileTime modified = Files.getLastModifiedTime(file.path());
     file.forEach(
         (row, line) -> {
-          rows.add(row, line);
+          // Unless it replaces rows, an import only compares them.
+          var change =
+              row.toBuilder().setImported(true).setMayEraseFields(existing != Existing.REPLACE);
+          if (conversions != null && !row.hasConversions()) {
+            change.setConversions(conversions);
+          }
+          rows.add(change.build(), line);
           progress.update("read", rows.size(), 0);
         });
     if (rows.size() == 0) {

@@ -45,7 +45,7 @@ final class DropCommand extends DataCommand {
     if (wholeService == (table != null)) {
       throw CommandException.usage("name either a TABLE or --whole-service");
     }
-    calls.drop(table, true);
+    var checked = calls.checkDrop(table);
     List<ServiceInfo.Table> tables =
         info.getTablesList().stream()
             .filter(it -> wholeService || it.getName().equals(table))
@@ -63,7 +63,7 @@ final class DropCommand extends DataCommand {
           "nothing was changed. To delete this data permanently, rerun with --accept-data-loss");
       return ExitCode.NEGATIVE;
     }
-    calls.drop(table, false);
+    calls.drop(checked);
     context.report("the drop has started; `dengine service list` shows its progress");
     return ExitCode.OK;
   }

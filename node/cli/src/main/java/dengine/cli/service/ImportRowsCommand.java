@@ -49,6 +49,14 @@ final class ImportRowsCommand extends DataCommand {
   @Option(names = "--skip-existing", description = "Keep stored rows, and only add missing ones.")
   boolean skipExisting;
 
+  @Option(
+      names = "--conversions",
+      paramLabel = "N",
+      description =
+          "For rows that do not say: how many conversions their table had in the release that"
+              + " the file comes from. Use --table if that differs between tables.")
+  @Nullable Integer conversions;
+
   @Option(names = "--allow-missing-fields", description = MISSING_FIELDS)
   boolean allowMissingFields;
 
@@ -67,12 +75,15 @@ final class ImportRowsCommand extends DataCommand {
     if (replace && skipExisting) {
       throw CommandException.usage("use --replace or --skip-existing, not both");
     }
+    if (conversions != null && conversions < 0) {
+      throw CommandException.usage("--conversions " + conversions + ": permitted: 0 or more");
+    }
     Existing existing = replace ? Existing.REPLACE : skipExisting ? Existing.SKIP : Existing.REJECT;
     String name = InputFiles.isDash(file) ? "standard input" : file.toString();
     Path path = InputFiles.of(context).seekable(file);
     PathCheck.file(path, "file");
     try (var rows = new RowImport(calls, existing, context.environment(), this::report)) {
-      RowImport.Counts planned = rows.check(new RowFile(path, name, table));
+      RowImport.Counts planned = rows.check(new RowFile(path, name, table), conversions);
 
       return dryRun
           ? print(planned)

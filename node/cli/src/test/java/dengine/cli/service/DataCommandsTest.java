@@ -317,4 +317,57 @@ final class DataCommandsTest {
     eventually(() -> expect(0, "drop shop --whole-service --accept-data-loss", "notes"));
     eventually(() -> assertThat(nodes.output("service", "list")).doesNotContain("shop"));
   }
+
+  record Price(long amount) {}
+
+  record Taxed(long amount, int tax) {}
+
+  record Prices(Table<String, Price> prices) {}
+
+  record TaxedPrices(Table<String, Taxed> prices) {}
+
+  private void startWithAPrice() {
+    nodes =
+        new ShopNodes(
+            directory,
+            1,
+            Service.transactional("shop", Prices.class),
+            "monitoring.data_tools",
+            "true");
+    eventually(() -> expect(0, "put shop prices 7 {'amount':5}"));
+  }
+
+  @Test
+  @Tag("medium")
+  void anImportGuessesNeitherConversionsNorKeys() {
+    startWithAPrice();
+    String euros = stored();
+    imports(3, euros.replace("'7'", "7"), "", "line 1", "expected a string");
+    nodes.deploy(
+        1,
+        Service.transactional("shop", TaxedPrices.class)
+            .converted("prices", Price.class, old -> new Taxed(old.amount() * 100, 0)));
+    eventually(() -> expect(0, "put shop prices 7 {'amount':1,'tax':0}"));
+
+    assertThat(stored()).contains("'conversions':1");
+    imports(0, stored(), "--conversions 0", "'unchanged':1");
+    imports(3, euros, "--replace --allow-missing-fields", "line 1", "--conversions N");
+    imports(0, euros, "--replace --conversions 0", "'replaced':1");
+  }
+
+  @Test
+  @Tag("medium")
+  void aReplacementMustNotForgetAnAddedField() {
+    startWithAPrice();
+    String old = stored();
+    nodes.deploy(1, Service.transactional("shop", TaxedPrices.class));
+    eventually(() -> expect(0, "put shop prices 7 {'amount':5,'tax':0}"));
+    expect(0, "put shop prices 7 {'amount':6}");
+    expect(0, "put shop prices 7 {'amount':6,'tax':19}");
+
+    expect(3, "put shop prices 7 {'amount':5}", "tax", "--allow-missing-fields");
+    imports(3, old, "--replace", "line 1", "tax");
+    imports(0, old, "--skip-existing", "'skipped':1");
+    imports(0, old, "--replace --allow-missing-fields", "'replaced':1");
+  }
 }

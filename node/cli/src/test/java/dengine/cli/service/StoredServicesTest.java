@@ -108,7 +108,8 @@ final class StoredServicesTest {
     try (var nodes = new ShopNodes(directory, 1, "monitoring.service_tools", "false")) {
       assertThat(nodes.output("export")).isEmpty();
       assertThat(nodes.shell.err).contains("these services: shop.");
-      assertThat(nodes.output("status", "-o", "json")).contains("\"services\":[{\"name\":\"shop\"");
+      assertThat(nodes.output("status", "-o", "json"))
+          .contains("\"services\":[{\"name\":\"shop\",\"bytes\":null");
     }
   }
 
@@ -174,6 +175,30 @@ final class StoredServicesTest {
 
       assertThat(whole.lines().map(line -> line.endsWith("x\"}"))).hasSize(202).containsOnly(true);
       assertThat(broken.substring(broken.length() - 50)).contains("x\" THE EXPORT BROKE OFF");
+    }
+  }
+
+  @Test
+  @Tag("medium")
+  void statusShowsAPauseToEveryUserButTablesOnlyWithPermission() throws IOException {
+    String password = "a long password";
+    String file = Files.writeString(directory.resolve("password"), password).toString();
+    try (var nodes = new ShopNodes(directory, 1, ONE, "monitoring.data_tools", "true")) {
+      fill(nodes, 2, "tea");
+      nodes.output("service", "pause", "shop");
+      nodes.deploy(1, TWO);
+      ShopNodes.eventually(() -> assertThat(nodes.output("status")).contains("table sessions"));
+      var auth = nodes.engines.get(1).admin().auth();
+      auth.addUser("root", password.toCharArray());
+      auth.addUser("eve", password.toCharArray());
+      auth.grant("root", "admin");
+      auth.enable();
+
+      assertThat(nodes.output("status", "--user", "root", "--password-file", file))
+          .contains("table sessions");
+      assertThat(nodes.output("status", "--user", "eve", "--password-file", file))
+          .contains("size not shown", "paused")
+          .doesNotContain("sessions");
     }
   }
 }

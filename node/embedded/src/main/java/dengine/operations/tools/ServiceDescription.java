@@ -67,16 +67,18 @@ final class ServiceDescription {
     return info.setBytes(counted + scanned.bytes()).setEstimated(scanned.isEstimate());
   }
 
-  /// What every user may know.
+  /// What `status` shows.
   static ServiceStatus summarize(ServiceInfo info) {
     ServiceStatus.Builder status =
         ServiceStatus.newBuilder()
             .setName(info.getName())
-            .setBytes(info.getBytes())
             .setEstimated(info.getEstimated())
             .setUnused(info.getUnused())
             .setDropping(info.getDropping())
             .setPaused(info.getPaused());
+    if (info.hasBytes()) {
+      status.setBytes(info.getBytes());
+    }
     boolean isRetired = info.getUnused() || info.getDropping();
     for (ServiceInfo.Table table : info.getTablesList()) {
       if (!isRetired && (table.getUnused() || table.getDropping())) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class TableBrowser {
   /// A row; a cell has the key `null`.
   ///
-  /// @param conversions how many the row has been through; empty if all
+  /// @param conversions how many the row has been through; empty if its table has none
   public record JsonRow(String key, String value, OptionalInt conversions) {}
 
   /// A table or a cell.
@@ -43,29 +43,26 @@ public final class TableBrowser {
   /// By their stored names.
   private final Map<String, Listed> tables = new LinkedHashMap<>();
 
-  /// @param declared the tables of this node's release. They come first and have its names, which
-  ///     permissions refer to, and which a schema of release 0.5.0 lacks
+  /// @param declared the tables of this node's release; see [StoredTables#names]
   public TableBrowser(RowView view, String service, List<TableType> declared) {
     this.view = view;
     this.service = service;
     this.prefix = RowSpace.prefix(service);
     this.reader = new StoredRows(service).open(view);
     this.schema = Schema.decode(reader.get(Keys.of(Keys.SCHEMA)));
-    declared.forEach(table -> add(table.name(), table.storedName(), null, false));
-    if (schema.isDropping()) {
-      countedTables().forEach(name -> add(name, name, null, true));
-    } else if (!schema.isDropped()) {
-      StoredTables.read(reader).all().forEach(it -> add(it.name(), it.storedName(), it, false));
-      schema.droppingTables().forEach(name -> add(name, name, null, true));
-    }
-  }
-
-  private void add(
-      String name, String storedName, @Nullable StoredTable format, boolean isDropping) {
-    Listed declared = tables.get(storedName);
-    boolean isTaken = tables.values().stream().anyMatch(other -> other.name.equals(name));
-    String shown = declared != null ? declared.name : isTaken ? name + "-removed" : name;
-    tables.put(storedName, new Listed(shown, storedName, format, isDropping));
+    StoredTables stored = StoredTables.read(reader);
+    List<String> dropping = schema.isDropping() ? countedTables() : schema.droppingTables();
+    stored
+        .names(declared, dropping)
+        .forEach(
+            (storedName, name) ->
+                tables.put(
+                    storedName,
+                    new Listed(
+                        name,
+                        storedName,
+                        stored.storedAs(storedName).orElse(null),
+                        dropping.contains(storedName))));
   }
 
   private List<String> countedTables() {
@@ -165,6 +162,6 @@ public final class TableBrowser {
     return new JsonRow(
         format.isCell() ? "null" : format.keyJson(position),
         new String(value, 1, value.length - 1, StandardCharsets.UTF_8),
-        value[0] == format.conversions() ? OptionalInt.empty() : OptionalInt.of(value[0]));
+        format.conversions() == 0 ? OptionalInt.empty() : OptionalInt.of(value[0]));
   }
 }

@@ -13,9 +13,7 @@ import org.jspecify.annotations.Nullable;
 record EditedRow(StoredTable table, byte[] key, byte @Nullable [] old, byte @Nullable [] value) {
 
   boolean isUnchanged() {
-    return (old == null || value == null)
-        ? Arrays.equals(old, value)
-        : StoredTable.isSame(old, value);
+    return (old == null || value == null) ? Arrays.equals(old, value) : table.isSame(old, value);
   }
 
   CheckedRow.Effect effect() {

@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -53,7 +54,12 @@ public final class RowEditor {
     int at = 0;
     try {
       for (; at < request.getChangesCount(); at++) {
-        rows.add(resolve(request.getChanges(at), name -> named.computeIfAbsent(name, find), call));
+        rows.add(
+            resolve(
+                request.getChanges(at),
+                name -> named.computeIfAbsent(name, find),
+                call,
+                request.getAllowMissingFields()));
         edit.admit(rows.getLast());
       }
       for (at = 0; at < rows.size(); at++) {
@@ -82,24 +88,48 @@ public final class RowEditor {
         .build();
   }
 
-  private EditedRow resolve(RowChange change, Function<String, StoredTable> named, CallIndexes call)
+  private EditedRow resolve(
+      RowChange change,
+      Function<String, StoredTable> named,
+      CallIndexes call,
+      boolean allowsMissingFields)
       throws Fault {
     try {
       StoredTable table = named.apply(change.getTable());
-      byte[] key = table.key(change.getKey());
+      byte[] key =
+          change.getImported() ? table.jsonKey(change.getKey()) : table.key(change.getKey());
       byte[] old = call.rows().get(Keys.concat(Keys.rowsOf(table.storedName()), key));
-      int format = change.hasConversions() ? change.getConversions() : table.conversions();
-      byte[] value = change.hasValue() ? table.row(change.getValue(), format) : null;
+      byte[] given =
+          change.hasValue() ? table.row(change.getValue(), formatOf(change, table)) : null;
+      byte[] value = given;
       TableType type = classes.get(table.storedName());
-      if (type != null && value != null && (old == null || !StoredTable.isSame(old, value))) {
+      if (type != null && value != null && (old == null || !table.isSame(old, value))) {
         value = asApplicationReads(type, key, value, call);
       }
       var row = new EditedRow(table, key, old, value);
       requireCondition(change, row);
+      if (old != null && given != null && !allowsMissingFields && !change.getMayEraseFields()) {
+        Optional<String> erased = table.erasedField(old, given);
+        if (erased.isPresent()) {
+          throw Fault.invalid(
+              "the stored value of %s would be erased, because the field is missing"
+                  .formatted(erased.get()));
+        }
+      }
       return row;
     } catch (InvalidRequestException invalid) {
       throw Fault.invalid(String.valueOf(invalid.getMessage()));
     }
+  }
+
+  /// A file may be older than a conversion that keeps the fields and changes their meaning.
+  private static int formatOf(RowChange change, StoredTable table) throws Fault {
+    if (change.getImported() && !change.hasConversions() && table.conversions() > 0) {
+      throw Fault.invalid(
+          "conversions is missing, and a row of %s may have been through 0 to %d"
+              .formatted(table.name(), table.conversions()));
+    }
+    return change.hasConversions() ? change.getConversions() : table.conversions();
   }
 
   /// A constructor or a conversion may change an indexed value. The row is then stored as a handler
@@ -145,7 +175,7 @@ public final class RowEditor {
     String json = jsonOf(stored);
     try {
       return json.equals(expected)
-          || StoredTable.isSame(table.allowingMissingFields().row(expected, stored[0]), stored);
+          || table.isSame(table.allowingMissingFields().row(expected, stored[0]), stored);
     } catch (InvalidRequestException invalid) {
       throw Fault.invalid("the expected value cannot be compared: " + invalid.getMessage());
     }

@@ -1,14 +1,17 @@
 package dengine.tables.runner;
 
-import dengine.api.InvalidRequestException;
 import dengine.kv.rows.RowBatch.Write;
+import dengine.machine.service.Outcome;
 import dengine.proto.v1.DropRequest;
+import dengine.proto.v1.DropResponse;
 import dengine.tables.schema.Schema;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.Keys;
 import dengine.tables.stored.StoredTables;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /// Deletes the tables that an operator has dropped, or the whole service. The [Schema] records what
@@ -53,30 +56,49 @@ final class Drops {
     return coversService() || schema.droppingTables().contains(table);
   }
 
-  /// Starts a drop, or returns why that is not possible.
-  Optional<String> start(DropRequest request) {
-    if (request.getWholeService() ? coversService() : covers(request.getTable())) {
-      return Optional.empty();
-    }
-    String table;
-    try {
+  /// Starts a drop. Returns a [DropResponse], or why that is not possible.
+  Outcome start(DropRequest request) {
+    Map<String, String> names =
+        StoredTables.read(rows.layer).names(List.of(), schema.droppingTables());
+    String table = request.getStoredTable();
+    if (request.hasTable()) {
       table =
-          request.getWholeService()
-              ? ""
-              : StoredTables.read(rows.layer).named(request.getTable()).storedName();
-    } catch (InvalidRequestException unknown) {
-      return Optional.of(String.valueOf(unknown.getMessage()));
-    }
-    Optional<String> obstacle = parts.host().obstacleToDrop(parts.service().name(), table);
-    if (obstacle.isEmpty() && !request.getDryRun()) {
-      indexes.dropAll(name -> table.isEmpty() || name.equals(table));
-      store(table.isEmpty() ? Schema.OF_DROPPING : schema.dropping(table));
+          names.keySet().stream()
+              .filter(it -> request.getTable().equals(names.get(it)))
+              .findFirst()
+              .orElse("");
       if (table.isEmpty()) {
-        header.clear();
+        return new Outcome.Rejected(
+            coversService()
+                ? "the whole service is already being dropped"
+                : "the service has no such table, only " + names.values());
+      }
+      if (!request.getDryRun() && !table.equals(request.getTable())) {
+        return new Outcome.Rejected(
+            "the table is stored under another name; send the stored_table that a dry run returns");
       }
     }
-    String subject = table.isEmpty() ? "the service" : "the table \"" + request.getTable() + "\"";
-    return obstacle.map(why -> subject + " cannot be dropped: " + why);
+    boolean remains =
+        request.getWholeService() ? !coversService() : names.containsKey(table) && !covers(table);
+    Optional<String> obstacle =
+        remains ? parts.host().obstacleToDrop(parts.service().name(), table) : Optional.empty();
+    if (obstacle.isPresent()) {
+      String subject = table.isEmpty() ? "the service" : "the table \"" + names.get(table) + "\"";
+      return new Outcome.Rejected(subject + " cannot be dropped: " + obstacle.get());
+    }
+    if (remains && !request.getDryRun()) {
+      markDropping(table);
+    }
+    return new Outcome.Encoded(
+        DropResponse.newBuilder().setStoredTable(table).build().toByteArray());
+  }
+
+  private void markDropping(String table) {
+    indexes.dropAll(name -> table.isEmpty() || name.equals(table));
+    store(table.isEmpty() ? Schema.OF_DROPPING : schema.dropping(table));
+    if (table.isEmpty()) {
+      header.clear();
+    }
   }
 
   /// Adds some deletions to the open batch. The indexes must be gone.

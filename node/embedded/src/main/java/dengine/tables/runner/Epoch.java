@@ -227,7 +227,7 @@ final class Epoch<S, E> {
       }
       case Payload.OfDrop drop -> {
         editor = null;
-        return outcomeOf(drops.start(drop.request()));
+        return drops.start(drop.request());
       }
       case Payload.OfPurge(PurgeStep step) -> {
         int maxRows = parts.capacities().stepRows();

@@ -58,18 +58,33 @@ public final class SchemaDetails {
         .forEach(it -> all.add(element(it.getKey(), SchemaPaths.REMOVED)));
     // The details of a dropped table must not apply to a new one with its name.
     Set<String> existing =
-        tables.elements().stream().map(Schema.Element::path).collect(Collectors.toSet());
+        tables.elements().stream()
+            .map(Schema.Element::path)
+            .collect(Collectors.toCollection(HashSet::new));
+    existing.addAll(tables.droppingTables());
     elements.stream()
-        .filter(it -> !it.type().startsWith(NAME) && existing.contains(it.table()))
+        .filter(it -> existing.contains(it.table()) && !isSuperseded(it, release, tables))
         .forEach(all::add);
     return Optional.of(new Schema(List.copyOf(all))).filter(next -> !next.equals(stored));
+  }
+
+  /// A removed table keeps its last name, which permissions refer to, until another one takes it.
+  private static boolean isSuperseded(Schema.Element detail, StateType<?> release, Schema tables) {
+    boolean isReplaceable =
+        detail.type().startsWith(NAME) || tables.droppingTables().contains(detail.table());
+    return isReplaceable
+        && release.tables().stream()
+            .anyMatch(
+                table ->
+                    table.storedName().equals(detail.table())
+                        || detail.equals(element(detail.table(), NAME + table.name())));
   }
 
   private static Schema.Element element(String path, String type) {
     return new Schema.Element(1, path, type);
   }
 
-  /// The latest leader's names for its tables, in their order, by their stored names.
+  /// The latest leader's names for its tables, then those of removed ones, by their stored names.
   public Map<String, String> tableNames() {
     Map<String, String> tables = new LinkedHashMap<>(names);
     tables.keySet().removeIf(path -> path.contains("#"));
@@ -106,7 +121,7 @@ public final class SchemaDetails {
     // Rows from another cluster may have a component that was removed before this one began.
     elements.stream()
         .filter(it -> it.type().equals(SchemaPaths.REMOVED) && it.table().equals(storedTable))
-        .forEach(it -> parts.put(it.path(), new SchemaJson.Part(it.type(), false, null)));
+        .forEach(it -> parts.put(it.path(), new SchemaJson.Part(it.type(), false, false, null)));
     boolean isRecorded = isRecorded(storedTable);
     Map<String, Integer> since = new HashMap<>();
     Map<String, Integer> records = new HashMap<>();
@@ -115,11 +130,12 @@ public final class SchemaDetails {
       // As Compatibility has it, a release may lack only a component that is newer than its record.
       int added = since.computeIfAbsent(path, unused -> element.generation());
       boolean isOriginal = added == records.getOrDefault(Compatibility.nearest(records, path), 0);
-      boolean isRequired =
-          path.startsWith("#key", storedTable.length())
-              || (isRecorded && isOriginal && !has(path, SchemaPaths.REMOVED));
+      boolean isLive = isRecorded && !has(path, SchemaPaths.REMOVED);
+      boolean isRequired = path.startsWith("#key", storedTable.length()) || (isLive && isOriginal);
       // A release must read all earlier types, so the last one is the widest.
-      parts.put(path, new SchemaJson.Part(type(element, isRecorded), isRequired, names.get(path)));
+      parts.put(
+          path,
+          new SchemaJson.Part(type(element, isRecorded), isRequired, isLive, names.get(path)));
       if (element.type().equals("record")) {
         records.put(path, added);
       }

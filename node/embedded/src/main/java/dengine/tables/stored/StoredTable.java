@@ -39,6 +39,7 @@ public final class StoredTable {
   private final int newest;
   private final Map<Integer, SchemaJson> formats = new ConcurrentHashMap<>();
   private volatile @Nullable KeyCodec keys;
+  private volatile @Nullable StoredTable lenient;
 
   StoredTable(
       String name,
@@ -91,9 +92,15 @@ public final class StoredTable {
   /// This table, but its rows may lack any field. That suits rows from another cluster, which has
   /// run releases that this one has not.
   public StoredTable allowingMissingFields() {
-    Map<String, SchemaJson.Part> optional = new HashMap<>(parts);
-    optional.replaceAll((path, part) -> new SchemaJson.Part(part.type(), false, part.name()));
-    return new StoredTable(name, storedName, optional, columns, hasDetails);
+    StoredTable table = lenient;
+    if (table == null) {
+      Map<String, SchemaJson.Part> optional = new HashMap<>(parts);
+      optional.replaceAll(
+          (path, part) -> new SchemaJson.Part(part.type(), false, part.isLive(), part.name()));
+      table = new StoredTable(name, storedName, optional, columns, hasDetails);
+      lenient = table;
+    }
+    return table;
   }
 
   /// Encodes a key. Its parts may have their current or their stored names. A string needs
@@ -108,10 +115,11 @@ public final class StoredTable {
             || token.equals("null")
             || "\"{[".indexOf(token.charAt(0)) >= 0
             || (keyPart != null && UNQUOTED.contains(keyPart.type()));
-    return isJson ? encodeKey(json) : typedKey(json);
+    return isJson ? jsonKey(json) : typedKey(json);
   }
 
-  private byte[] encodeKey(String json) {
+  /// Like [#key], but strictly JSON: a number in a file may be what a tool has made of "007".
+  public byte[] jsonKey(String json) {
     if (isCell()) {
       if (!json.isBlank() && !json.strip().equals("null")) {
         throw new InvalidRequestException(name + " is a cell, which has no keys");
@@ -130,10 +138,10 @@ public final class StoredTable {
   /// Like [#key], for a lookup that a person has typed: no string needs quotes.
   public byte[] typedKey(String text) {
     if (keyPart == null || keyPart.type().startsWith("(") || text.startsWith("\"")) {
-      return encodeKey(text);
+      return jsonKey(text);
     }
     try {
-      return encodeKey(new String(STRINGS.encode(text), StandardCharsets.UTF_8));
+      return jsonKey(new String(STRINGS.encode(text), StandardCharsets.UTF_8));
     } catch (IOException invalid) {
       throw invalid("key", invalid);
     }
@@ -181,21 +189,37 @@ public final class StoredTable {
               .formatted(conversions, name, newest));
     }
     try {
-      SchemaJson format =
-          formats.computeIfAbsent(
-              conversions, it -> new SchemaJson(storedName + "#" + it, parts, columns));
+      SchemaJson format = format(conversions);
       return RowFormat.stored(name, conversions, format.encode(format.decode(json)));
     } catch (IOException | IllegalArgumentException invalid) {
       throw invalid("row", invalid);
     }
   }
 
-  /// Whether two stored rows differ at most in the order of their fields.
-  public static boolean isSame(byte[] row, byte[] other) {
+  private SchemaJson format(int conversions) {
+    return formats.computeIfAbsent(
+        conversions, it -> new SchemaJson(storedName + "#" + it, parts, columns));
+  }
+
+  /// Whether two stored rows differ at most in the order of their records' fields.
+  public boolean isSame(byte[] row, byte[] other) {
     try {
-      return Arrays.equals(row, other) || (row[0] == other[0] && SchemaJson.isSame(row, other, 1));
+      return Arrays.equals(row, other)
+          || (row[0] == other[0] && allowingMissingFields().format(row[0]).isSame(row, other, 1));
     } catch (IOException malformed) {
       return false;
+    }
+  }
+
+  /// See [SchemaJson#erasedField]. Empty if a conversion lies between the two stored rows, or the
+  /// old one is malformed.
+  public Optional<String> erasedField(byte[] old, byte[] next) {
+    try {
+      return old[0] != next[0] || Arrays.equals(old, next)
+          ? Optional.empty()
+          : allowingMissingFields().format(old[0]).erasedField(old, next, 1);
+    } catch (IOException malformed) {
+      return Optional.empty();
     }
   }
 

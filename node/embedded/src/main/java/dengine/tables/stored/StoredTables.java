@@ -5,6 +5,7 @@ import dengine.kv.rows.RowSpace;
 import dengine.kv.rows.RowView;
 import dengine.tables.schema.Schema;
 import dengine.tables.schema.SchemaDetails;
+import dengine.tables.schema.TableType;
 import dengine.tables.state.Keys;
 import dengine.tables.state.RowReader;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,30 +23,62 @@ import org.jspecify.annotations.Nullable;
 public final class StoredTables {
 
   private final List<StoredTable> tables;
+  private final SchemaDetails known;
+  private final List<String> storedNames;
 
   /// @param details see [SchemaDetails]
   public StoredTables(Schema schema, Schema details) {
-    SchemaDetails known = new SchemaDetails(details);
-    Map<String, String> names = known.tableNames();
+    this.known = new SchemaDetails(details);
     Map<String, List<Schema.Element>> types = new LinkedHashMap<>();
-    names.keySet().forEach(stored -> types.put(stored, new ArrayList<>()));
+    known.tableNames().keySet().forEach(stored -> types.put(stored, new ArrayList<>()));
     schema.elements().stream()
         .filter(element -> !element.isMarker())
         .forEach(it -> types.computeIfAbsent(it.table(), unused -> new ArrayList<>()).add(it));
     types.values().removeIf(List::isEmpty);
     Set<String> columns = known.fieldNames(schema);
+    this.storedNames = List.copyOf(types.keySet());
+    Map<String, String> names = names(List.of(), schema.droppingTables());
     List<StoredTable> all = new ArrayList<>();
     types.forEach(
-        (stored, elements) -> {
-          // Another table may have been renamed to the name of a removed one.
-          String name =
-              names.getOrDefault(
-                  stored, names.containsValue(stored) ? stored + "-removed" : stored);
-          all.add(
-              new StoredTable(
-                  name, stored, known.parts(stored, elements), columns, known.isRecorded(stored)));
-        });
+        (stored, elements) ->
+            all.add(
+                new StoredTable(
+                    names.getOrDefault(stored, stored),
+                    stored,
+                    known.parts(stored, elements),
+                    columns,
+                    known.isRecorded(stored))));
     this.tables = List.copyOf(all);
+  }
+
+  /// The distinct names by which all tools and permissions know the tables, by their stored names.
+  /// They are those of the release that has last led, so that all nodes agree.
+  ///
+  /// @param declared names only the tables that no leader after d-engine 0.5.0 has recorded
+  /// @param dropping the stored names of the tables that are being dropped
+  public Map<String, String> names(List<TableType> declared, List<String> dropping) {
+    List<String> existing = new ArrayList<>(storedNames);
+    existing.addAll(dropping);
+    Map<String, String> names = known.tableNames();
+    names.keySet().retainAll(existing);
+    existing.stream().filter(known::isRecorded).forEach(stored -> addName(names, stored, stored));
+    declared.forEach(table -> addName(names, table.storedName(), table.name()));
+    existing.forEach(stored -> addName(names, stored, stored));
+    return names;
+  }
+
+  /// Another table may have been renamed to the name of a removed one.
+  private static void addName(Map<String, String> names, String stored, String wanted) {
+    if (names.containsValue(wanted)) {
+      addName(names, stored, wanted + "-removed");
+    } else {
+      names.putIfAbsent(stored, wanted);
+    }
+  }
+
+  /// Finds a table by its stored name only.
+  public Optional<StoredTable> storedAs(String storedName) {
+    return tables.stream().filter(table -> table.storedName().equals(storedName)).findFirst();
   }
 
   /// The key of the row with the [SchemaDetails].
@@ -63,7 +97,7 @@ public final class StoredTables {
     return tables;
   }
 
-  /// Finds a table by its current name, or else by its stored one.
+  /// Finds a table by its current name, or else by its stored one, as an old export has it.
   ///
   /// @throws InvalidRequestException if there is none
   public StoredTable named(String name) {

@@ -10,6 +10,7 @@ import dengine.machine.Table;
 import dengine.tables.schema.Schema;
 import dengine.tables.schema.SchemaDetails;
 import dengine.tables.schema.StateType;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -116,5 +117,39 @@ final class ChangedSchemaTest {
     assertThat(table.row("\"\"", table.conversions())).containsExactly(1, '"', '"');
     assertThatThrownBy(() -> table.row(OLD_ROW, 1)).hasMessageContaining("expected a string");
     assertThatThrownBy(() -> table.row("\"\"", 2)).hasMessageContaining("0 to 1");
+  }
+
+  record Bank4(Cell<String> other) {}
+
+  @Test
+  void aRemovedTableKeepsItsLastName() {
+    var last =
+        Service.transactional("bank", Bank4.class)
+            .removed(Bank4.class, "accounts")
+            .removed(Bank4.class, "motto");
+
+    assertThat(after(FIRST, SECOND, last, last).name()).isEqualTo("customers");
+  }
+
+  @Test
+  void aNodesOwnNamesCountOnlyIfNoLeaderHasRecordedAny() {
+    var declared = new Releases().lead(SECOND).tables();
+    var unused = after(FIRST);
+
+    assertThat(releases.tables().names(declared, List.of())).containsEntry("accounts", "accounts");
+    releases.details = Schema.EMPTY;
+    assertThat(releases.tables().names(declared, List.of())).containsEntry("accounts", "customers");
+  }
+
+  @Test
+  void onlyALiveFieldWithAValueCountsAsErased() {
+    StoredTable table = after(FIRST, SECOND);
+    byte[] bare = table.row("{\"balance\":1}", 0);
+    byte[] cleared = table.row("{\"balance\":1,\"address\":null}", 0);
+
+    assertThat(table.erasedField(table.row(NEW_ROW, 0), bare)).contains("address");
+    assertThat(table.erasedField(table.row(NEW_ROW, 0), cleared)).isEmpty();
+    assertThat(table.erasedField(table.row(OLD_ROW, 0), bare)).isEmpty();
+    assertThat(table.erasedField(cleared, bare)).isEmpty();
   }
 }

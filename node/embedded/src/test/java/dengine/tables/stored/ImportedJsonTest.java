@@ -79,6 +79,8 @@ final class ImportedJsonTest {
           pay     | {"Card":null,"Cash":{}}        | {"Cash":{}}
           instant | "2030-01-31 10:15:00.5+01"     | "2030-01-31T09:15:00.500Z"
           instant | "2030-01-31T10:15Z"            | "2030-01-31T10:15:00Z"
+          instant | "2030-01-31T10:15:00.000+0000" | "2030-01-31T10:15:00Z"
+          instant | "2030-01-31T10:15:00-0130"     | "2030-01-31T11:45:00Z"
           local   | "2030-01-31 10:15:00"          | "2030-01-31T10:15"
           date    | "2030-01-31T00:00:00.000"      | "2030-01-31"
           time    | "10:15:00+01"                  | "10:15+01:00"
@@ -177,7 +179,15 @@ final class ImportedJsonTest {
     StoredTable point = TABLES.named("point");
     byte[] row = point.row("{\"x\":1,\"y\":2}", 0);
 
-    assertThat(StoredTable.isSame(row, point.row("{\"y\":2,\"x\":1}", 0))).isTrue();
-    assertThat(StoredTable.isSame(row, point.row("{\"y\":1,\"x\":2}", 0))).isFalse();
+    assertThat(point.isSame(row, point.row("{\"y\":2,\"x\":1}", 0))).isTrue();
+    assertThat(point.isSame(row, point.row("{\"y\":1,\"x\":2}", 0))).isFalse();
+  }
+
+  @Test
+  void theOrderOfAMapMatters() {
+    StoredTable map = TABLES.named("map");
+
+    assertThat(map.isSame(map.row("{\"1\":1,\"2\":1}", 0), map.row("{\"2\":1,\"1\":1}", 0)))
+        .isFalse();
   }
 }

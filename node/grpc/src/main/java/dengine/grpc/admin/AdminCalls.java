@@ -5,6 +5,7 @@ import dengine.api.Admin;
 import dengine.api.ClusterMembership;
 import dengine.api.RateLimitedException;
 import dengine.api.Snapshot;
+import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.Calls;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.call.WireError;
@@ -85,7 +86,8 @@ public final class AdminCalls implements AutoCloseable {
 
   private <R> void run(StreamObserver<R> caller, Semaphore permits, Function<Admin, R> operation) {
     // Not an interrupt, which would close files that the operation is using.
-    Context.CancellableContext context = Context.ROOT.withValue(REMOTE, true).withCancellation();
+    Context.CancellableContext context =
+        CallerInterceptor.withThisCaller(Context.ROOT).withValue(REMOTE, true).withCancellation();
     if (caller instanceof ServerCallStreamObserver<R> call) {
       // Without a handler, responding to a caller that has gone away would throw.
       call.setOnCancelHandler(context::close);

@@ -63,6 +63,11 @@ public final class CallerInterceptor implements ServerInterceptor {
     return engine == null ? AccessRules.NONE : engine.rules();
   }
 
+  /// Passes [#ofThisCall] on to work that runs in another context.
+  public static Context withThisCaller(Context other) {
+    return other.withValue(CALLER, ofThisCall());
+  }
+
   /// The caller of the call that is being handled; nobody while authentication is disabled.
   public static Caller ofThisCall() {
     Caller caller = CALLER.get();

@@ -39,6 +39,11 @@ public record MethodPermission(Level level, boolean peers) {
 
   static {
     put(Level.ANYBODY, false, AuthGrpc.getSignInMethod());
+    putUserMethods();
+    putPrivilegedMethods();
+  }
+
+  private static void putUserMethods() {
     put(
         Level.USER,
         false,
@@ -68,6 +73,9 @@ public record MethodPermission(Level level, boolean peers) {
         AdminGrpc.getStatusMethod(),
         ClusterManagementServiceGrpc.getGetClusterMetadataMethod(),
         ClusterManagementServiceGrpc.getDiscoverLeaderMethod());
+  }
+
+  private static void putPrivilegedMethods() {
     put(
         Level.BACKUP,
         false,

@@ -29,6 +29,7 @@ import dengine.proto.v1.ListTimersRequest;
 import dengine.proto.v1.QueryRequest;
 import dengine.proto.v1.ReadRowsRequest;
 import dengine.proto.v1.RowPage;
+import dengine.proto.v1.ServiceInfo;
 import dengine.proto.v1.SubmitRequest;
 import dengine.proto.v1.TimerPage;
 import dengine.proto.v1.VerifiedPage;
@@ -61,6 +62,10 @@ public final class ServiceGateway implements AutoCloseable {
 
     /// The leader, if it is known and serves.
     Optional<Leader> leader();
+
+    /// Adds sizes and tables to the node's status, as far as the function leaves them to its
+    // caller.
+    void showInStatus(Function<ServiceInfo, Optional<ServiceInfo>> visible);
   }
 
   private final @Nullable Store store;
@@ -288,6 +293,10 @@ public final class ServiceGateway implements AutoCloseable {
       @Nullable ServiceGateway gateway,
       @Nullable CallerAware users,
       Executor blocking) {
+    if (gateway != null && gateway.store != null) {
+      gateway.store.showInStatus(
+          service -> gateway.router.permissions().visible(CallerInterceptor.ofThisCall(), service));
+    }
     var rpcs = new ServiceToolRpcs(gateway, MemberServices.portOf(transport), blocking);
     var service = ServerInterceptors.intercept(rpcs.bindService(), new RemoteAddressInterceptor());
     var callers = new CallerInterceptor(users, transport.trust());

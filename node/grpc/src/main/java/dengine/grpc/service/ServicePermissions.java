@@ -89,6 +89,9 @@ record ServicePermissions(@Nullable CallerAware users) {
     whole.getIndexesList().stream()
         .filter(it -> may.test(Part.TABLE, it.getTable()))
         .forEach(own::addIndexes);
+    if (own.getTablesCount() < whole.getTablesCount()) {
+      own.clearBytes().clearEstimated();
+    }
     boolean usesAny =
         own.getCommandsCount() + own.getQueriesCount() + own.getTablesCount() > 0
             || may.test(Part.EVENTS, "")
