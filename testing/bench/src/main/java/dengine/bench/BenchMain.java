@@ -10,6 +10,7 @@ import dengine.bench.suite.EmbeddedThroughput;
 import dengine.bench.suite.HeapUsage;
 import dengine.bench.suite.RestartCommand;
 import dengine.bench.suite.ServerThroughput;
+import dengine.bench.tables.ExportImportCommand;
 import dengine.bench.tables.IndexesCommand;
 import dengine.bench.tables.TablesCommand;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ import picocli.CommandLine.ScopeType;
       ScaleCommand.class,
       TablesCommand.class,
       IndexesCommand.class,
+      ExportImportCommand.class,
       RestartCommand.class
     })
 public final class BenchMain {

@@ -13,6 +13,8 @@ import java.util.function.BiConsumer;
 /// of release 0.4.0.
 final class Accounts {
 
+  static final long OPENING_BALANCE = 1_000_000;
+
   record Account(String owner, long balance) {
     Account plus(long amount) {
       return new Account(owner, balance + amount);
@@ -40,7 +42,7 @@ final class Accounts {
 
   static void open(Open open, BiConsumer<String, Account> put) {
     for (int number = open.from; number < open.from + open.count; number++) {
-      put.accept(name(number), new Account("owner " + number, 1_000_000));
+      put.accept(name(number), new Account("owner " + number, OPENING_BALANCE));
     }
   }
 

@@ -25,8 +25,8 @@ import org.HdrHistogram.Histogram;
 /// A process with some or all nodes of a bank. It reads one order per line, and responds with one
 /// line; see [LoadProcess].
 ///
-/// Arguments: `fields` or `tables`, the store, the directory, all addresses, and the ids of this
-/// process's nodes.
+/// Arguments: `fields`, `tables` or `tools` (tables with the operator's tools), the store, the
+/// directory, all addresses, and the ids of this process's nodes.
 public final class BankNodesMain {
 
   private static final int ROWS_PER_COMMAND = 2000;
@@ -50,6 +50,9 @@ public final class BankNodesMain {
         members.add(new Member(replica, replica));
       } else {
         config.set("storage.state_machine", arguments[1]);
+        if (arguments[0].equals("tools")) {
+          config.set("monitoring.service_tools", "true").set("monitoring.data_tools", "true");
+        }
         var engine =
             EmbeddedEngine.builder(config.build())
                 .service(TableBank.SERVICE)
