@@ -211,8 +211,9 @@ archive() {
   dist/check
 }
 
-# The procedures in the manual, command by command, with that archive, TLS and users.
+# The procedures in the manual, command by command, with that archive, TLS and users, and those for the data of services.
 runbooks() {
+  command -v jq >/dev/null || apt_install jq || skip "no jq"
   provide_archive
   testing/deployments/check-runbooks
 }
