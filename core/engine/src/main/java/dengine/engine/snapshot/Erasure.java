@@ -90,7 +90,6 @@ final class Erasure {
     steps.add(new Step(polling(this::startCleanLog, this::logStarted), null));
     steps.add(new Step(polling(eraseState, this::stateErased), null));
     awaitApplied(() -> lastOldEntry.index());
-    awaitAgreement(() -> lastOldEntry.index());
     steps.add(new Step(polling(this::takeSnapshot, unused -> keepOnlyVerified()), null));
     steps.add(
         new Step(this::releaseLog, () -> "the old log is kept for a member that is catching up"));

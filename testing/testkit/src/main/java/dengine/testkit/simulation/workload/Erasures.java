@@ -3,6 +3,7 @@ package dengine.testkit.simulation.workload;
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.embedded.EmbeddedEngine;
+import dengine.kv.CompactCommand;
 import dengine.operations.erase.NodeEraser;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
@@ -60,8 +61,28 @@ final class Erasures implements Activity {
         client
             .put(key, Bytes.of(secret))
             .thenCompose(written -> client.delete(key))
-            .thenCompose(deleted -> eraser(leader).purge(patience))
-            .thenAccept(purged -> eraseEverywhere(secret, purged.getIndex()));
+            .thenAccept(deleted -> purge(leader, secret, deleted));
+  }
+
+  /// A purge waits for digests, often until the faults are over. So most only compact the history.
+  private void purge(EmbeddedEngine leader, String secret, long revision) {
+    if (random.nextInt(8) == 0) {
+      var unused =
+          eraser(leader)
+              .purge(patience)
+              .thenAccept(purged -> eraseEverywhere(secret, purged.getIndex()));
+      return;
+    }
+    leader
+        .node()
+        .propose(
+            CompactCommand.automatic(revision),
+            patience,
+            (result, failure) -> {
+              if (result instanceof Long index) {
+                eraseEverywhere(secret, index);
+              }
+            });
   }
 
   private static NodeEraser eraser(EmbeddedEngine engine) {
@@ -88,8 +109,8 @@ final class Erasures implements Activity {
       return;
     }
     boolean wasOnDisk = !machine.disk().filesWith(secret).isEmpty();
-    if (cluster.plan().has(FaultKind.POWER_CUTS) && random.nextInt(8) == 0) {
-      machine.disk().crashAt(random.nextInt(DISK_CALLS));
+    if (cluster.plan().has(FaultKind.POWER_CUTS) && random.nextInt(4) == 0) {
+      crashOnceConfirmed(machine, engine, index);
     }
     var unused =
         eraser(engine)
@@ -108,6 +129,22 @@ final class Erasures implements Activity {
                           !isComplete || files.isEmpty(),
                           machine,
                           "erasing left " + secret + " in " + files);
+                });
+  }
+
+  /// The erasure starts to change files at that moment.
+  private void crashOnceConfirmed(SimulatedMachine machine, EmbeddedEngine engine, long index) {
+    var unused =
+        engine
+            .node()
+            .services()
+            .obstaclesToErasing(index, patience)
+            .thenAccept(
+                obstacles -> {
+                  if (running && obstacles.isEmpty()) {
+                    cluster.coverage().hit("crash planned in an erasure");
+                    machine.disk().crashAt(random.nextInt(DISK_CALLS));
+                  }
                 });
   }
 
