@@ -20,7 +20,7 @@ final class ServiceMeters {
   /// The meters of a transactional service have its name as a tag.
   static void bindTables(Meters<EmbeddedEngine> engine, List<TableService<?, ?>> services) {
     engine.counter(
-        "dengine.tools.rows.changed",
+        "dengine.store.rows.edited",
         "rows that operators have put or deleted through this node",
         running -> running.tables().data().changedRows());
     for (int i = 0; i < services.size(); i++) {

@@ -256,7 +256,7 @@ public final class Operations {
         new NodeEraser(
             running.node(),
             running.keys().map(StoreAccess::store),
-            patience -> ServiceLeftovers.purge(running.tables().orElseThrow(), patience),
+            patience -> running.tables().orElseThrow().data().purge(patience),
             () -> running.stored().map(ServiceLeftovers::describe).orElse(List.of()),
             () -> OutsideCopies.of(settings));
     ErasureRpcs.serve(port, settings.dataTools() ? eraser : null, users);

@@ -100,8 +100,12 @@ final class Purge {
               .map(consumer -> "the consumer " + consumer.getKey())
               .orElse("a consumer");
       left.add(
-          "the events %d to %d are pending, because %s had not processed them"
-              .formatted(feed.firstEvent(), lastEvent, slowest));
+          "the events %d to %d are pending, because %s had not processed them%s"
+              .formatted(
+                  feed.firstEvent(),
+                  lastEvent,
+                  slowest,
+                  feed.isPaused() ? "; the service is paused" : ""));
     }
     for (String table : Schema.decode(rows.get(Keys.of(Keys.SCHEMA))).droppingTables()) {
       left.add("the table " + table + " is still being dropped");

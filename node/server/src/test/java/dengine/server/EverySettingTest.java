@@ -2,6 +2,7 @@ package dengine.server;
 
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +16,8 @@ import dengine.engine.Persistence;
 import dengine.engine.SnapshotPolicy;
 import dengine.fixtures.TestPorts;
 import dengine.kv.VersionHistory;
+import dengine.proto.v1.DataToolsGrpc;
+import dengine.proto.v1.DropRequest;
 import dengine.rocksdb.RocksStore;
 import dengine.server.NodeKind.Running;
 import dengine.server.config.ConfigException;
@@ -25,6 +28,9 @@ import dengine.server.config.ServerConfigBuilder;
 import dengine.tls.CertificateAuthority;
 import dengine.tls.NodeTls;
 import dengine.tls.TlsMode;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -399,6 +405,7 @@ final class EverySettingTest {
             "false",
             n -> page(n, "/ui/members").contains("\"showsKeys\":false")),
         new Live("cluster.serve_clients", "true", this::putRemotely),
+        new Live("monitoring.data_tools", "true", _ -> reachDataTools()),
         withoutService(SERVICE_TOOLS),
         withoutService(SERVICE_API),
         withoutService(EAGER_ROLLOUT),
@@ -427,6 +434,19 @@ final class EverySettingTest {
       client.put("remote", "yes");
     }
     assertThat(((EmbeddedEngine) node).client().get("remote")).isPresent();
+  }
+
+  private void reachDataTools() {
+    ManagedChannel channel =
+        Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
+    try {
+      var tools = DataToolsGrpc.newBlockingStub(channel);
+      assertThatThrownBy(() -> tools.drop(DropRequest.getDefaultInstance()))
+          .message()
+          .containsAnyOf("name a table", "has no tables");
+    } finally {
+      channel.shutdownNow();
+    }
   }
 
   private void checkAuditFile() {

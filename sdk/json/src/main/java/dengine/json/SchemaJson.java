@@ -71,6 +71,12 @@ public final class SchemaJson {
     return SchemaValues.erasedField(read(old, from), read(next, from));
   }
 
+  /// Describes a part of a replacement that is the old one after a lossy rewrite. Both values fill
+  /// their arrays from an offset on.
+  public Optional<String> lossyRewrite(byte[] old, byte[] next, int from) throws IOException {
+    return SchemaValues.find(read(old, from), read(next, from), LossyRewrite::between);
+  }
+
   private @Nullable Object read(byte[] json, int from) throws IOException {
     return JsonInput.of(Dialect.ROW, json, from).value(shape);
   }

@@ -60,33 +60,49 @@ final class SchemaValues {
 
   /// See [SchemaJson#erasedField].
   static Optional<String> erasedField(@Nullable Object old, @Nullable Object next) {
+    return find(old, next, SchemaValues::erasedIn);
+  }
+
+  private static Optional<String> erasedIn(@Nullable Object old, @Nullable Object next) {
+    return old instanceof FieldsShape.Values record && next instanceof Map<?, ?> after
+        ? record.keySet().stream()
+            .filter(name -> !after.containsKey(name) && record.needs(name))
+            .findFirst()
+        : Optional.empty();
+  }
+
+  /// Describes a difference between two values, without looking inside their parts.
+  interface Check {
+    Optional<String> of(@Nullable Object old, @Nullable Object next);
+  }
+
+  /// The first result of a check at any depth, after the path that leads to it.
+  static Optional<String> find(@Nullable Object old, @Nullable Object next, Check check) {
+    Optional<String> here = check.of(old, next);
+    if (here.isPresent()) {
+      return here;
+    }
     if (!(old instanceof Map<?, ?> before && next instanceof Map<?, ?> after)) {
-      return erasedInElements(elements(old), elements(next));
+      return findInElements(elements(old), elements(next), check);
     }
     for (Map.Entry<?, ?> entry : before.entrySet()) {
-      String name = String.valueOf(entry.getKey());
-      if (old instanceof FieldsShape.Values record
-          && !after.containsKey(name)
-          && record.needs(name)) {
-        return Optional.of(name);
-      }
-      Optional<String> below = erasedField(entry.getValue(), after.get(entry.getKey()));
+      Optional<String> below = find(entry.getValue(), after.get(entry.getKey()), check);
       if (below.isPresent()) {
-        return Optional.of(name + " > " + below.get());
+        return Optional.of(entry.getKey() + " > " + below.get());
       }
     }
     return Optional.empty();
   }
 
   /// Pairs the elements that have changed, in their order. The others may only have moved.
-  private static Optional<String> erasedInElements(List<?> old, List<?> next) {
+  private static Optional<String> findInElements(List<?> old, List<?> next, Check check) {
     List<?> before = without(old, next);
     List<?> after = without(next, old);
-    Optional<String> erased = Optional.empty();
-    for (int i = 0; i < Math.min(before.size(), after.size()) && erased.isEmpty(); i++) {
-      erased = erasedField(before.get(i), after.get(i));
+    Optional<String> found = Optional.empty();
+    for (int i = 0; i < Math.min(before.size(), after.size()) && found.isEmpty(); i++) {
+      found = find(before.get(i), after.get(i), check);
     }
-    return erased;
+    return found;
   }
 
   private static List<?> without(List<?> all, List<?> others) {

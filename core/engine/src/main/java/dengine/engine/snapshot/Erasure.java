@@ -90,7 +90,9 @@ final class Erasure {
     steps.add(new Step(polling(this::startCleanLog, this::logStarted), null));
     steps.add(new Step(polling(eraseState, this::stateErased), null));
     awaitApplied(() -> lastOldEntry.index());
-    steps.add(new Step(polling(this::takeSnapshot, unused -> keepOnlyVerified()), null));
+    steps.add(new Step(polling(this::takeSnapshot, unused -> true), null));
+    awaitAgreement(() -> newestSnapshot().point().position().index());
+    steps.add(new Step(this::keepOnlyVerified, null));
     steps.add(
         new Step(this::releaseLog, () -> "the old log is kept for a member that is catching up"));
     steps.add(new Step(polling(this::deleteLog, this::logDeleted), this::describeLeftFiles));
@@ -200,10 +202,15 @@ final class Erasure {
     return snapshots.taker().request();
   }
 
+  private Snapshot newestSnapshot() {
+    return node.store()
+        .latest()
+        .orElseThrow(() -> new Abandoned("the node has discarded its state"));
+  }
+
   /// Without the older snapshots and the log, recovery has nothing to fall back on.
   private boolean keepOnlyVerified() {
-    Snapshot newest =
-        node.store().latest().orElseThrow(() -> new Abandoned("the node has discarded its state"));
+    Snapshot newest = newestSnapshot();
     Position position = newest.point().position();
     try (SnapshotStore.Reading reading = node.store().open(position)) {
       reading.verify(snapshots.taker()::isClosing);

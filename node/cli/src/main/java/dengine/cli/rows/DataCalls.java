@@ -133,11 +133,16 @@ public final class DataCalls implements AutoCloseable {
     String message = fault.getMessage();
     if (message.startsWith("conversions is missing")) {
       return message
-          + ". Pass --conversions N, where N is the number of converted(...) steps that this table"
-          + " had in the release that the file comes from, or 0 if it had none";
+          + ". Pass --conversions 0 if the file is older than the table's first conversion."
+          + " Otherwise its rows may be a mix, so export them again with this release";
+    }
+    if (message.startsWith("a tool may have altered")) {
+      return message + ". Keep the values as they were exported, or pass --allow-lossy";
     }
     return message.endsWith("the field is missing")
-        ? message + "; add it, or pass --allow-missing-fields for rows from an earlier release"
+        ? message
+            + ". The whole row is replaced, so add the field, or pass --allow-missing-fields"
+            + " for rows from an earlier release"
         : message;
   }
 

@@ -51,7 +51,8 @@ public final class RowImport implements AutoCloseable {
   ///
   /// @param conversions of the rows that do not state theirs
   /// @throws CommandException if the file cannot be imported
-  public Counts check(RowFile file, @Nullable Integer conversions) throws IOException {
+  public Counts check(RowFile file, @Nullable Integer conversions, boolean allowsLossy)
+      throws IOException {
     long size = Files.size(file.path());
     FileTime modified = Files.getLastModifiedTime(file.path());
     file.forEach(
@@ -59,6 +60,7 @@ public final class RowImport implements AutoCloseable {
           // Unless it replaces rows, an import only compares them.
           var change =
               row.toBuilder().setImported(true).setMayEraseFields(existing != Existing.REPLACE);
+          change.setRefuseLossy(existing == Existing.REPLACE && !allowsLossy);
           if (conversions != null && !row.hasConversions()) {
             change.setConversions(conversions);
           }

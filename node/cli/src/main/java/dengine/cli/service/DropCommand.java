@@ -60,7 +60,8 @@ final class DropCommand extends DataCommand {
     }
     if (!accepted && !isConfirmed(Objects.requireNonNullElse(table, service))) {
       context.report(
-          "nothing was changed. To delete this data permanently, rerun with --accept-data-loss");
+          "nothing was changed. To delete this data permanently, type its name at the prompt,"
+              + " or pass --accept-data-loss");
       return ExitCode.NEGATIVE;
     }
     calls.drop(checked);

@@ -52,10 +52,13 @@ final class ImportRowsCommand extends DataCommand {
   @Option(
       names = "--conversions",
       paramLabel = "N",
-      description =
-          "For rows that do not say: how many conversions their table had in the release that"
-              + " the file comes from. Use --table if that differs between tables.")
+      description = "For rows that do not say: how many conversions all of them have been through.")
   @Nullable Integer conversions;
+
+  @Option(
+      names = "--allow-lossy",
+      description = "Let --replace round stored numbers and times, and add nulls to maps.")
+  boolean allowLossy;
 
   @Option(names = "--allow-missing-fields", description = MISSING_FIELDS)
   boolean allowMissingFields;
@@ -83,7 +86,8 @@ final class ImportRowsCommand extends DataCommand {
     Path path = InputFiles.of(context).seekable(file);
     PathCheck.file(path, "file");
     try (var rows = new RowImport(calls, existing, context.environment(), this::report)) {
-      RowImport.Counts planned = rows.check(new RowFile(path, name, table), conversions);
+      RowImport.Counts planned =
+          rows.check(new RowFile(path, name, table), conversions, allowLossy);
 
       return dryRun
           ? print(planned)

@@ -19,10 +19,13 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -351,7 +354,7 @@ final class DataCommandsTest {
 
     assertThat(stored()).contains("'conversions':1");
     imports(0, stored(), "--conversions 0", "'unchanged':1");
-    imports(3, euros, "--replace --allow-missing-fields", "line 1", "--conversions N");
+    imports(3, euros, "--replace --allow-missing-fields", "line 1", "--conversions 0");
     imports(0, euros, "--replace --conversions 0", "'replaced':1");
   }
 
@@ -369,5 +372,50 @@ final class DataCommandsTest {
     imports(3, old, "--replace", "line 1", "tax");
     imports(0, old, "--skip-existing", "'skipped':1");
     imports(0, old, "--replace --allow-missing-fields", "'replaced':1");
+  }
+
+  @Test
+  void theAuditLogTellsARefusedChangeFromAnAppliedOne() {
+    Path audit = directory.resolve("audit");
+    start(1, "security.audit_file", audit.toString());
+
+    expect(0, "put shop accounts 1 {'email':'secret'}");
+    expect(3, "put shop accounts 2 {'email':'secret'}");
+
+    eventually(
+        () ->
+            assertThat(audit)
+                .content()
+                .contains("key: 1\" result=ok", "key: 2\" result=NOT_UNIQUE")
+                .doesNotContain("secret"));
+  }
+
+  record Entry(long id, BigDecimal sum, Instant at, Map<String, Integer> counts) {}
+
+  record Ledger(Table<Long, Entry> entries) {}
+
+  @Test
+  void anImportRefusesWhatAToolHasRoundedButNotAnEditOfTheSameValues() {
+    nodes =
+        new ShopNodes(
+            directory,
+            1,
+            Service.transactional("shop", Ledger.class),
+            "monitoring.data_tools",
+            "true");
+    String line =
+        "{'table':'entries','key':1,'value':{'id':1234567890123456789,'sum':12345678901234567.10,"
+            + "'at':'2027-01-01T00:00:00.123456789Z','counts':{'a':1}}}";
+    eventually(() -> imports(0, line, ""));
+
+    imports(3, line.replace("789,", "800,"), "--replace", "id > ", "--allow-lossy");
+    imports(3, line.replace("7.10", "8.0"), "--replace", "sum > ");
+    imports(3, line.replace("789Z", "Z"), "--replace", "at > ");
+    imports(3, line.replace("'a':1", "'a':1,'b':null"), "--replace", "counts > b");
+    assertThat(stored().strip()).isEqualTo(line);
+
+    imports(0, line.replace("789Z", "Z"), "--replace --allow-lossy", "'replaced':1");
+    String edited = line.replace("789,", "790,").replace("7.10", "7.25").replace("'a'", "'b'");
+    imports(0, edited, "--replace", "'replaced':1");
   }
 }

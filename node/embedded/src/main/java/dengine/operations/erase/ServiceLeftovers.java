@@ -2,25 +2,12 @@ package dengine.operations.erase;
 
 import dengine.operations.tools.StoreInspector;
 import dengine.proto.v1.ServiceInfo;
-import dengine.tables.TableServices;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 /// What erasing has to leave in the stored services.
 public final class ServiceLeftovers {
   private ServiceLeftovers() {}
-
-  /// Drops old results and consumed events, unless consumers have yet to be moved back after a
-  /// repair: they would never get the events that they have skipped (rule A13).
-  public static CompletableFuture<List<String>> purge(TableServices tables, Duration patience) {
-    if (tables.all().stream().anyMatch(service -> service.monitor().doubts.awaitsRewind())) {
-      return CompletableFuture.completedFuture(
-          List.of("results and events are kept until the consumers are moved back after a repair"));
-    }
-    return tables.data().purge(patience);
-  }
 
   /// Describes every stored service, whether this node runs it or not. May wait for the disk.
   public static List<ServiceInfo> describe(StoreInspector stored) {

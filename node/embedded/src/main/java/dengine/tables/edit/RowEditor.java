@@ -116,6 +116,12 @@ public final class RowEditor {
                   .formatted(erased.get()));
         }
       }
+      if (old != null && given != null && change.getRefuseLossy()) {
+        Optional<String> loss = table.lossyRewrite(old, given);
+        if (loss.isPresent()) {
+          throw Fault.invalid("a tool may have altered this row: " + loss.get());
+        }
+      }
       return row;
     } catch (InvalidRequestException invalid) {
       throw Fault.invalid(String.valueOf(invalid.getMessage()));

@@ -163,6 +163,11 @@ final class Epoch<S, E> {
       case Payload.OfPurge(PurgeStep step)
           when step.phase() == PurgeStep.Phase.CONSUMERS && feed.consumed() < step.lastEvent() ->
           new Reply.Rejected(Reply.Reason.NOT_READY, "a consumer is behind");
+      // Rule A13: they would never get the events that they have skipped.
+      case Payload.OfPurge(PurgeStep step)
+          when step.phase() == PurgeStep.Phase.EVENTS && monitor.doubts.awaitsRewind() ->
+          new Reply.Rejected(
+              Reply.Reason.NOT_READY, "its consumers have yet to be moved back after a repair");
       default ->
           release.obstacle() != null && usesClasses(payload)
               ? new Reply.Rejected(reason, "on the leader, " + release.obstacle())

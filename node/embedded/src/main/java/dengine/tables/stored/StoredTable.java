@@ -223,6 +223,17 @@ public final class StoredTable {
     }
   }
 
+  /// See [SchemaJson#lossyRewrite]. Empty in the same cases as [#erasedField].
+  public Optional<String> lossyRewrite(byte[] old, byte[] next) {
+    try {
+      return old[0] != next[0] || Arrays.equals(old, next)
+          ? Optional.empty()
+          : allowingMissingFields().format(old[0]).lossyRewrite(old, next, 1);
+    } catch (IOException malformed) {
+      return Optional.empty();
+    }
+  }
+
   private InvalidRequestException invalid(String what, Exception cause) {
     return new InvalidRequestException(
         "not a %s of %s: %s".formatted(what, name, cause.getMessage()));

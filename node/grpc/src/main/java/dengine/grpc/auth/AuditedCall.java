@@ -8,6 +8,7 @@ import dengine.proto.v1.ChangeMembersRequest;
 import dengine.proto.v1.ChangeRowsRequest;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.ChangeUsersRequest;
+import dengine.proto.v1.DataToolsGrpc;
 import dengine.proto.v1.DrainRequest;
 import dengine.proto.v1.DropRequest;
 import dengine.proto.v1.EraseFilesRequest;
@@ -66,10 +67,27 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
           public <T, U> ServerCall.Listener<T> interceptCall(
               ServerCall<T, U> call, Metadata headers, ServerCallHandler<T, U> next) {
             AuditedCall<?, ?> audited = CURRENT.get();
-            ServerCall.Listener<T> listener = next.startCall(call, headers);
-            return audited == null ? listener : audited.looking(listener);
+            return audited == null
+                ? next.startCall(call, headers)
+                : audited.looking(next.startCall(audited.noting(call), headers));
           }
         });
+  }
+
+  /// A refused change of rows ends with the status OK, so only its response shows the result.
+  private <T, U> ServerCall<T, U> noting(ServerCall<T, U> parsed) {
+    if (!DataToolsGrpc.SERVICE_NAME.equals(getMethodDescriptor().getServiceName())) {
+      return parsed;
+    }
+    return new SimpleForwardingServerCall<>(parsed) {
+      @Override
+      public void sendMessage(U response) {
+        if (response instanceof ChangeRowsResponse change && change.hasFault()) {
+          result = change.getFault().getKind().name();
+        }
+        super.sendMessage(response);
+      }
+    };
   }
 
   private <T> ServerCall.Listener<T> looking(ServerCall.Listener<T> service) {
@@ -83,14 +101,6 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
         super.onMessage(request);
       }
     };
-  }
-
-  @Override
-  public void sendMessage(R response) {
-    if (response instanceof ChangeRowsResponse change && change.hasFault()) {
-      result = change.getFault().getKind().name();
-    }
-    super.sendMessage(response);
   }
 
   @Override

@@ -99,7 +99,8 @@ final class ServiceToolRpcs extends ServiceToolsGrpc.ServiceToolsImplBase {
 
   private static InvalidRequestException areOff() {
     return new InvalidRequestException(
-        "the tools for services are off on this node; set monitoring.service_tools = true");
+        "the tools for services are off on this node; set monitoring.service_tools = true"
+            + " (and monitoring.data_tools = true to change data)");
   }
 
   private <T extends Message> void respond(

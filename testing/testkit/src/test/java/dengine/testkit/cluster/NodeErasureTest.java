@@ -25,7 +25,6 @@ import dengine.kv.dedup.EvictedResult;
 import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.operations.erase.NodeEraser;
-import dengine.operations.erase.ServiceLeftovers;
 import dengine.storage.Disk;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
@@ -185,13 +184,13 @@ final class NodeErasureTest {
       doubts.diverged(node.nodeId(), 0);
       await().until(doubts::awaitsRewind);
 
-      assertThat(ServiceLeftovers.purge(tables, HANG).join())
+      assertThat(tables.data().purge(HANG).join())
           .singleElement()
           .asString()
           .contains("moved back");
 
       doubts.recovered(node.nodeId(), node.node().appliedIndex());
-      await().until(() -> ServiceLeftovers.purge(tables, HANG).join().isEmpty());
+      await().until(() -> tables.data().purge(HANG).join().isEmpty());
     }
   }
 
