@@ -22,7 +22,7 @@ final class ServiceMeters {
     engine.counter(
         "dengine.store.rows.edited",
         "rows that operators have put or deleted through this node",
-        running -> running.tables().data().changedRows());
+        running -> running.tables().data().changedRows().sum());
     for (int i = 0; i < services.size(); i++) {
       int index = i;
       Meters<TableService<?, ?>> service =

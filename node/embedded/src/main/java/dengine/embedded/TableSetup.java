@@ -12,6 +12,7 @@ import dengine.kv.request.RequestService;
 import dengine.kv.rows.RowSpace;
 import dengine.kv.rows.RowView;
 import dengine.machine.Service;
+import dengine.operations.edit.RowEditor;
 import dengine.operations.tools.StoreInspector;
 import dengine.tables.Reads;
 import dengine.tables.SchemaGuard;
@@ -75,6 +76,7 @@ final class TableSetup {
             setup.random,
             Replica.checked(host.config().deadline()),
             traits(),
+            RowEditor::new,
             tuning);
     var services = new TableServices(definitions, Objects.requireNonNull(schemas), parts);
     stored = new StoredServices(parts, services.all());

@@ -8,22 +8,13 @@ import dengine.kv.request.Futures;
 import dengine.kv.rows.RowSpace;
 import dengine.kv.rows.RowView;
 import dengine.machine.service.Outcome;
-import dengine.machine.typed.FailureLog;
-import dengine.proto.v1.ChangeRowsRequest;
-import dengine.proto.v1.ChangeRowsResponse;
-import dengine.proto.v1.DropRequest;
-import dengine.proto.v1.DropResponse;
-import dengine.proto.v1.PauseResponse;
-import dengine.proto.v1.RowFault;
 import dengine.tables.runner.Payload;
 import dengine.tables.schema.Schema;
-import dengine.tables.state.CallRows;
 import dengine.tables.state.Keys;
 import dengine.tables.state.RowReader;
 import dengine.tables.state.StoredRows;
 import dengine.tables.stored.StoredTables;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,12 +22,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Changes the data of any stored service for an operator, whether this node runs it or not; see
-/// `data_tools.proto`. It checks no permissions. Its futures complete on threads that must not be
-/// blocked. Thread-safe.
+/// Takes an operator's requests to any stored service, whether this node runs it or not. It checks
+/// no permissions. Its futures complete on threads that must not be blocked. Thread-safe.
 public final class DataTools {
-  private static final System.Logger LOG = System.getLogger(FailureLog.class.getName());
-  private static final int MAX_CHANGES = 1000;
 
   /// Takes a request to the leader's runner.
   interface Sender {
@@ -52,78 +40,9 @@ public final class DataTools {
     this.sender = sender;
   }
 
-  /// Puts and deletes rows.
-  public CompletableFuture<ChangeRowsResponse> change(
-      ChangeRowsRequest request, Duration deadline) {
-    if (request.getChangesCount() > MAX_CHANGES
-        || request.getSerializedSize() > CallRows.MAX_BYTES) {
-
-      var fault =
-          RowFault.newBuilder()
-              .setKind(RowFault.Kind.TOO_LARGE)
-              .setChange(Math.max(0, request.getChangesCount() - 1))
-              .setMessage(
-                  "a request may have %d changes with %d bytes; send fewer at once"
-                      .formatted(MAX_CHANGES, CallRows.MAX_BYTES));
-      return CompletableFuture.completedFuture(
-          ChangeRowsResponse.newBuilder().setFault(fault).build());
-    }
-    return Futures.map(
-        submit(request.getService(), new Payload.OfRows(request), deadline),
-        outcome -> {
-          ChangeRowsResponse done = resultOf(outcome, ChangeRowsResponse::parseFrom);
-          if (!request.getDryRun()) {
-            changedRows.add((long) done.getAdded() + done.getReplaced() + done.getDeleted());
-          }
-          return done;
-        });
-  }
-
   /// The number of rows that have been changed through this node.
-  public long changedRows() {
-    return changedRows.sum();
-  }
-
-  /// Starts to delete a table or a service.
-  public CompletableFuture<DropResponse> drop(DropRequest request, Duration deadline) {
-    if (!request.getWholeService()
-        && request.getTable().isEmpty()
-        && request.getStoredTable().isEmpty()) {
-      return CompletableFuture.failedFuture(
-          new InvalidRequestException("name a table, or ask for the whole service"));
-    }
-    return Futures.map(
-        submit(request.getService(), new Payload.OfDrop(request), deadline),
-        outcome -> {
-          DropResponse done = resultOf(outcome, DropResponse::parseFrom);
-          if (!request.getDryRun()) {
-            String action =
-                request.getWholeService()
-                    ? "drop-service"
-                    : "drop-table table=" + done.getStoredTable();
-            LOG.log(
-                System.Logger.Level.WARNING,
-                "event=intervention service=%s action=%s".formatted(request.getService(), action));
-          }
-          return done;
-        });
-  }
-
-  /// Pauses or resumes the timers and consumers of a service.
-  public CompletableFuture<PauseResponse> setPaused(
-      String service, boolean paused, Duration deadline) {
-    return Futures.map(
-        submit(service, new Payload.OfPause(paused), deadline),
-        outcome -> {
-          boolean changed =
-              resultOf(
-                  outcome, json -> Boolean.parseBoolean(new String(json, StandardCharsets.UTF_8)));
-          LOG.log(
-              System.Logger.Level.WARNING,
-              "event=intervention service=%s action=%s"
-                  .formatted(service, paused ? "pause" : "resume"));
-          return PauseResponse.newBuilder().setChanged(changed).build();
-        });
+  public LongAdder changedRows() {
+    return changedRows;
   }
 
   /// Drops the old results and the consumed events of all stored services. Returns what it had to
@@ -186,11 +105,13 @@ public final class DataTools {
     }
   }
 
-  interface Decoder<T> {
+  /// Reads a result.
+  public interface Decoder<T> {
     T decode(byte[] bytes) throws IOException;
   }
 
-  static <T> T resultOf(Outcome outcome, Decoder<T> decoder) {
+  /// Decodes the result of a request, or throws why there is none.
+  public static <T> T resultOf(Outcome outcome, Decoder<T> decoder) {
     try {
       return switch (outcome) {
         case Outcome.Encoded(byte[] bytes) -> decoder.decode(bytes);

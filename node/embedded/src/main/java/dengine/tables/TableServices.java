@@ -14,12 +14,14 @@ import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceTypes;
 import dengine.tables.guard.Watchdog;
 import dengine.tables.runner.Definition;
+import dengine.tables.runner.Editor;
 import dengine.tables.runner.Payload;
 import dengine.tables.runner.Reply;
 import dengine.tables.runner.Request;
 import dengine.tables.runner.RunnerHost;
 import dengine.tables.runner.RunnerParts;
 import dengine.tables.runner.SpaceAccount;
+import dengine.tables.state.IndexGate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -70,6 +72,7 @@ public final class TableServices {
       RandomGenerator random,
       Duration deadline,
       Set<ServiceRelease.Trait> traits,
+      Editor.Factory editors,
       Tuning tuning) {
 
     <S, E> RunnerParts<S, E> partsOf(Definition<S, E> definition, SpaceAccount space) {
@@ -81,7 +84,9 @@ public final class TableServices {
           execution,
           node.clock(),
           tuning.capacities(),
-          space);
+          space,
+          new IndexGate(definition.state().indexes()),
+          editors);
     }
 
     /// Uses the clocks too, because an application may give its random source a fixed seed.

@@ -25,7 +25,7 @@ class DropsTest {
   private static void drop(EmbeddedEngine node, String table) {
     var request = DropRequest.newBuilder().setService("site");
     var unused =
-        Site.tools(node)
+        Site.editor(node)
             .drop(
                 (table.isEmpty() ? request.setWholeService(true) : request.setTable(table)).build(),
                 PATIENCE)
@@ -127,12 +127,19 @@ class DropsTest {
           await()
               .atMost(PATIENCE)
               .ignoreExceptions()
-              .until(() -> tools.drop(request.build(), PATIENCE).join(), it -> true);
+              .until(
+                  () -> Site.editor(cluster.node(1)).drop(request.build(), PATIENCE).join(),
+                  it -> true);
       assertThatThrownBy(() -> drop(cluster.node(1), "a")).hasMessageContaining("stored_table");
       request.setStoredTable(checked.getStoredTable()).setDryRun(false);
 
       for (int attempt = 0; attempt < 2; attempt++) {
-        assertThat(tools.drop(request.build(), PATIENCE).join().getStoredTable()).isEqualTo("b");
+        assertThat(
+                Site.editor(cluster.node(1))
+                    .drop(request.build(), PATIENCE)
+                    .join()
+                    .getStoredTable())
+            .isEqualTo("b");
         await().atMost(PATIENCE).until(() -> !tools.schemaOf("site").hasUnfinishedDrop());
       }
 

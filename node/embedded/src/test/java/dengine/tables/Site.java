@@ -8,6 +8,7 @@ import dengine.machine.Cell;
 import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.machine.TableIndex;
+import dengine.operations.tools.NodeDataEditor;
 import dengine.proto.v1.ChangeRowsRequest;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.RowChange;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /// A service for the tests of the data tools, in two releases.
 record Site(Table<String, Site.User> users, Table<Long, String> sessions, Cell<Long> visits) {
@@ -69,6 +71,10 @@ record Site(Table<String, Site.User> users, Table<Long, String> sessions, Cell<L
     return EngineParts.tables(node).data();
   }
 
+  static NodeDataEditor editor(EmbeddedEngine node) {
+    return new NodeDataEditor(Optional.of(tools(node)));
+  }
+
   static RowChange.Builder put(String name, String email, int age) {
     return RowChange.newBuilder()
         .setTable("users")
@@ -79,7 +85,7 @@ record Site(Table<String, Site.User> users, Table<Long, String> sessions, Cell<L
   static ChangeRowsResponse change(EmbeddedEngine node, RowChange.Builder... changes) {
     var request = ChangeRowsRequest.newBuilder().setService("site");
     List.of(changes).forEach(request::addChanges);
-    return tools(node).change(request.build(), TablesCluster.PATIENCE).join();
+    return editor(node).change(request.build(), TablesCluster.PATIENCE).join();
   }
 
   /// Every stored row of the service, with its key.

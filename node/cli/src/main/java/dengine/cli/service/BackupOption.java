@@ -4,8 +4,9 @@ import dengine.cli.context.CommandContext;
 import dengine.cli.context.InputFiles;
 import dengine.cli.context.PathCheck;
 import dengine.cli.storage.BackupFile;
+import dengine.embedded.tools.DirectTools;
 import dengine.engine.spi.StorageException;
-import dengine.operations.tools.BackupServices;
+import dengine.grpc.service.BackupInspector;
 import dengine.storage.Disk;
 import dengine.storage.SnapshotFile;
 import java.io.IOException;
@@ -29,11 +30,11 @@ final class BackupOption {
   }
 
   /// Verifies the whole backup before the reader runs.
-  void read(CommandContext context, Consumer<BackupServices> reader) {
+  void read(CommandContext context, Consumer<BackupInspector> reader) {
     Path path = InputFiles.of(context).seekable(Objects.requireNonNull(file));
     PathCheck.file(path, "backup");
     try (SnapshotFile backup = SnapshotFile.open(Disk.system(), path);
-        var services = new BackupServices(backup)) {
+        var services = DirectTools.inspect(backup)) {
       reader.accept(services);
     } catch (StorageException.Corrupt e) {
       throw BackupFile.unusable(path, e);

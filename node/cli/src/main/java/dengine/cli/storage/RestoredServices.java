@@ -2,15 +2,10 @@ package dengine.cli.storage;
 
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
+import dengine.embedded.tools.CopiedServices;
 import dengine.kv.access.RestoreMark;
-import dengine.kv.rows.RowSpace;
 import dengine.storage.NewDirectory;
 import dengine.storage.SnapshotFile;
-import dengine.tables.runner.Header;
-import dengine.tables.schema.Schema;
-import dengine.tables.state.Keys;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
 
@@ -24,8 +19,7 @@ final class RestoredServices {
               + " resume'. Use it for drills and for staging, and for all members alike.")
   boolean pauses;
 
-  private final List<String> paused = new ArrayList<>();
-  private final List<String> running = new ArrayList<>();
+  private final CopiedServices services = new CopiedServices();
   private boolean readsRows;
 
   /// How to copy this backup.
@@ -44,33 +38,17 @@ final class RestoredServices {
     readsRows = count > 0;
     return readsRows
         ? new NewDirectory.Gap(
-            count, (from, to) -> RestoreMark.skipRevisions(count, from, to, this::copy))
+            count,
+            (from, to) ->
+                RestoreMark.skipRevisions(
+                    count, from, to, (key, value) -> services.copy(key, value, pauses)))
         : gap.after(backup);
-  }
-
-  private byte[] copy(byte[] key, byte[] value) {
-    int start = RowSpace.MARKER.length();
-    int end = start;
-    while (end < key.length && key[end] != 0) {
-      end++;
-    }
-    if (key.length != end + 2) {
-      return value;
-    }
-    String service = new String(key, start, end - start, StandardCharsets.UTF_8);
-    if (key[end + 1] == Keys.SCHEMA && Schema.decode(value).isDropped()) {
-      paused.remove(service);
-      running.remove(service);
-    }
-    if (key[end + 1] != Keys.HEADER) {
-      return value;
-    }
-    (pauses || Header.of(value).summary().isPaused() ? paused : running).add(service);
-    return pauses ? Header.paused(value) : value;
   }
 
   /// Says what happens when the application starts on the copy.
   void report(CommandContext context) {
+    List<String> paused = services.paused();
+    List<String> running = services.running();
     if (!paused.isEmpty()) {
       context.report(
           ("the timers and consumers of %s are paused; to resume them, set monitoring.data_tools"

@@ -1,6 +1,7 @@
 package dengine.operations.tools;
 
 import dengine.api.InvalidRequestException;
+import dengine.grpc.service.BackupInspector;
 import dengine.proto.v1.ExportRowsRequest;
 import dengine.proto.v1.ExportedRows;
 import dengine.proto.v1.ServiceInfo;
@@ -14,7 +15,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /// Shows the services in a backup as a node would show them. Not thread-safe.
-public final class BackupServices implements AutoCloseable {
+public final class BackupServices implements BackupInspector {
   private final BackupRows rows;
 
   /// Reads and verifies the whole backup, which must stay open.
@@ -23,6 +24,7 @@ public final class BackupServices implements AutoCloseable {
   }
 
   /// A backup does not tell which tables and services are still in use.
+  @Override
   public List<ServiceInfo> list() {
     return StoredTables.services(rows).stream().map(this::describe).toList();
   }
@@ -37,6 +39,7 @@ public final class BackupServices implements AutoCloseable {
   /// Passes on the messages of an export.
   ///
   /// @throws InvalidRequestException if there is no such service or table
+  @Override
   public void export(ExportRowsRequest request, Consumer<ExportedRows> sink) {
     var names = StoredTables.services(rows);
     if (!names.contains(request.getService())) {

@@ -2,8 +2,6 @@ package dengine.tables.runner;
 
 import dengine.kv.rows.RowBatch.Write;
 import dengine.machine.service.Outcome;
-import dengine.proto.v1.DropRequest;
-import dengine.proto.v1.DropResponse;
 import dengine.tables.schema.Schema;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.Keys;
@@ -56,15 +54,15 @@ final class Drops {
     return coversService() || schema.droppingTables().contains(table);
   }
 
-  /// Starts a drop. Returns a [DropResponse], or why that is not possible.
-  Outcome start(DropRequest request) {
+  /// Starts a drop. Returns the table's stored name, or why that is not possible.
+  Outcome start(Payload.OfDrop request) {
     Map<String, String> names =
         StoredTables.read(rows.layer).names(List.of(), schema.droppingTables());
-    String table = request.getStoredTable();
-    if (request.hasTable()) {
+    String table = request.table();
+    if (!table.isEmpty() && !request.isStoredName()) {
       table =
           names.keySet().stream()
-              .filter(it -> request.getTable().equals(names.get(it)))
+              .filter(it -> request.table().equals(names.get(it)))
               .findFirst()
               .orElse("");
       if (table.isEmpty()) {
@@ -73,24 +71,23 @@ final class Drops {
                 ? "the whole service is already being dropped"
                 : "the service has no such table, only " + names.values());
       }
-      if (!request.getDryRun() && !table.equals(request.getTable())) {
+      if (!request.isDryRun() && !table.equals(request.table())) {
         return new Outcome.Rejected(
             "the table is stored under another name; send the stored_table that a dry run returns");
       }
     }
     boolean remains =
-        request.getWholeService() ? !coversService() : names.containsKey(table) && !covers(table);
+        table.isEmpty() ? !coversService() : names.containsKey(table) && !covers(table);
     Optional<String> obstacle =
         remains ? parts.host().obstacleToDrop(parts.service().name(), table) : Optional.empty();
     if (obstacle.isPresent()) {
       String subject = table.isEmpty() ? "the service" : "the table \"" + names.get(table) + "\"";
       return new Outcome.Rejected(subject + " cannot be dropped: " + obstacle.get());
     }
-    if (remains && !request.getDryRun()) {
+    if (remains && !request.isDryRun()) {
       markDropping(table);
     }
-    return new Outcome.Encoded(
-        DropResponse.newBuilder().setStoredTable(table).build().toByteArray());
+    return new Outcome.Encoded(table.getBytes(StandardCharsets.UTF_8));
   }
 
   private void markDropping(String table) {

@@ -10,7 +10,6 @@ import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceTypes;
 import dengine.machine.service.Timer;
-import dengine.tables.edit.RowEditor;
 import dengine.tables.guard.Overrun;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.state.CallIndexes;
@@ -74,7 +73,7 @@ final class Epoch<S, E> {
   private final Drops drops;
 
   /// Null until an edit needs it, and after a drop.
-  private @Nullable RowEditor editor;
+  private @Nullable Editor editor;
 
   /// The last value of `Context.index`. A batch has at most [Batch#MAX_CALLS] and an entry of its
   /// own, so the values of earlier epochs are all lower than this one's first.
@@ -187,13 +186,15 @@ final class Epoch<S, E> {
     }
     if (editor == null) {
       editor =
-          new RowEditor(
-              StoredTables.read(rows.layer),
-              service.state().type(),
-              release.lacksParts(),
-              space::room);
+          parts
+              .editors()
+              .create(
+                  StoredTables.read(rows.layer),
+                  service.state().type(),
+                  release.lacksParts(),
+                  space::room);
     }
-    return new HandlerCall.OfEdit(request, edit.request(), editor);
+    return new HandlerCall.OfEdit(request, edit, editor);
   }
 
   /// Responds to a request that needs no handler, and returns whether it is one.
@@ -201,7 +202,7 @@ final class Epoch<S, E> {
     // These may run twice. Recording them would add to what they remove.
     boolean mayRepeat =
         payload instanceof Payload.OfPurge
-            || (payload instanceof Payload.OfDrop drop && drop.request().getWholeService());
+            || (payload instanceof Payload.OfDrop drop && drop.table().isEmpty());
     Outcome outcome = mayRepeat ? null : callers.earlierOutcome(request.ticket());
     if (outcome == null) {
       outcome = withoutHandler(payload, now);
@@ -232,7 +233,7 @@ final class Epoch<S, E> {
       }
       case Payload.OfDrop drop -> {
         editor = null;
-        return drops.start(drop.request());
+        return drops.start(drop);
       }
       case Payload.OfPurge(PurgeStep step) -> {
         int maxRows = parts.capacities().stepRows();
@@ -333,7 +334,7 @@ final class Epoch<S, E> {
     // A refusal needs no batch, but only a batch drops the results that may be taking the space.
     rows.open.isNeeded |= ending instanceof Refused && callers.exceeds(space.keptResultBytes());
     switch (call.source) {
-      case HandlerCall.OfEdit edit when edit.changes().getDryRun() && ending instanceof Applied ->
+      case HandlerCall.OfEdit edit when edit.changes().isDryRun() && ending instanceof Applied ->
           rows.open.responses.add(
               new Batch.Response(edit.request(), new Outcome.Encoded(call.result)));
       case HandlerCall.OfRequest command -> {

@@ -5,8 +5,6 @@ import dengine.json.MessageJson;
 import dengine.json.RequestName;
 import dengine.machine.service.CallContext;
 import dengine.machine.service.ServiceTypes;
-import dengine.proto.v1.ChangeRowsRequest;
-import dengine.tables.edit.RowEditor;
 import dengine.tables.guard.Overrun;
 import dengine.tables.guard.Watchdog;
 import dengine.tables.schema.KeyFormat;
@@ -44,7 +42,7 @@ final class HandlerCall<S, E> implements Watchdog.Call {
     }
   }
 
-  record OfEdit(Request request, ChangeRowsRequest changes, RowEditor editor) implements OfRequest {
+  record OfEdit(Request request, Payload.OfRows changes, Editor editor) implements OfRequest {
     @Override
     public String name() {
       return "change-rows";
@@ -125,9 +123,9 @@ final class HandlerCall<S, E> implements Watchdog.Call {
   }
 
   private void runEdit(OfEdit source) {
-    var response = source.editor.edit(source.changes, indexes);
-    result = response.toByteArray();
-    isVoid = response.hasFault() || source.changes.getDryRun();
+    Editor.Result edited = source.editor.edit(source.changes.request(), indexes);
+    result = edited.response();
+    isVoid = edited.isVoid();
   }
 
   private void runTimer(byte[] json) {

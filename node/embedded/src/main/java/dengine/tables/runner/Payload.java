@@ -4,8 +4,6 @@ import dengine.machine.service.CallOrigin;
 import dengine.machine.service.EntryCodec;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceTypes;
-import dengine.proto.v1.ChangeRowsRequest;
-import dengine.proto.v1.DropRequest;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.schema.Fields;
 import dengine.tables.schema.KeyFormat;
@@ -59,11 +57,13 @@ public sealed interface Payload {
   /// `0x13 request`. Release 0.5.0 does not know it.
   record OfIndex(IndexRequest request) implements Payload {}
 
-  /// An operator's changes of rows: `0x14`, and the message. It waits in line with the commands.
-  record OfRows(ChangeRowsRequest request) implements Payload {}
+  /// `0x14 isDryRun:1 request`, for the [Editor]. It waits in line with the commands.
+  record OfRows(boolean isDryRun, byte[] request) implements Payload {}
 
-  /// An operator's drop of a table or of the service: `0x15`, and the message.
-  record OfDrop(DropRequest request) implements Payload {}
+  /// An operator's drop: `0x15 isDryRun:1 isStoredName:1 table`.
+  ///
+  /// @param table empty for the whole service
+  record OfDrop(boolean isDryRun, boolean isStoredName, String table) implements Payload {}
 
   /// `0x16 step`: part of an erasure.
   record OfPurge(PurgeStep step) implements Payload {}
@@ -97,14 +97,20 @@ public sealed interface Payload {
       case OfIndex(IndexRequest request) ->
           Keys.concat(new byte[] {0x13}, Fields.write(request::write));
       case OfPause(boolean pauses) -> new byte[] {(byte) (pauses ? 0x1e : 0x1f)};
-      case OfRows(ChangeRowsRequest request) ->
-          Keys.concat(new byte[] {0x14}, request.toByteArray());
-      case OfDrop(DropRequest request) -> Keys.concat(new byte[] {0x15}, request.toByteArray());
+      case OfRows rows -> Keys.concat(new byte[] {0x14, flag(rows.isDryRun)}, rows.request);
+      case OfDrop drop ->
+          Keys.concat(
+              new byte[] {0x15, flag(drop.isDryRun), flag(drop.isStoredName)},
+              KeyFormat.utf8(drop.table));
       case OfPurge(PurgeStep step) -> Keys.concat(new byte[] {0x16}, step.encode());
       case OfConsumer(ServiceEntry entry) -> EntryCodec.encodeOwn(entry);
       case OfTimer(String id, boolean retries) ->
           Keys.concat(new byte[] {(byte) (retries ? 0x11 : 0x12)}, KeyFormat.utf8(id));
     };
+  }
+
+  private static byte flag(boolean value) {
+    return (byte) (value ? 1 : 0);
   }
 
   /// Reads what [#encode] has written.
@@ -131,8 +137,12 @@ public sealed interface Payload {
       return switch (kind) {
         case 0x10 -> readCall(in);
         case 0x13 -> new OfIndex(IndexRequest.read(in));
-        case 0x14 -> new OfRows(ChangeRowsRequest.parseFrom(in));
-        case 0x15 -> new OfDrop(DropRequest.parseFrom(in));
+        case 0x14 -> new OfRows(in.readBoolean(), in.readAllBytes());
+        case 0x15 ->
+            new OfDrop(
+                in.readBoolean(),
+                in.readBoolean(),
+                new String(in.readAllBytes(), StandardCharsets.UTF_8));
         case 0x16 -> new OfPurge(PurgeStep.decode(in.readAllBytes()));
         case 0x1e, 0x1f -> new OfPause(kind == 0x1e);
         default -> throw new IOException("a request has the unknown kind " + kind);

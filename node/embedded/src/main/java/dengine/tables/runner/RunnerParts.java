@@ -27,7 +27,8 @@ public record RunnerParts<S, E>(
     Clock clock,
     Capacities capacities,
     SpaceAccount space,
-    IndexGate indexes) {
+    IndexGate indexes,
+    Editor.Factory editors) {
   public RunnerParts(
       Definition<S, E> service,
       RunnerHost host,
@@ -46,7 +47,8 @@ public record RunnerParts<S, E>(
         clock,
         capacities,
         space,
-        new IndexGate(service.state().indexes()));
+        new IndexGate(service.state().indexes()),
+        Editor.Factory.NONE);
   }
 
   /// The application's state for a query.

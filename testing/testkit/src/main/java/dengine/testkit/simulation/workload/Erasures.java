@@ -3,17 +3,16 @@ package dengine.testkit.simulation.workload;
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.tools.DirectTools;
+import dengine.grpc.service.ErasureRpcs;
 import dengine.kv.CompactCommand;
-import dengine.operations.erase.NodeEraser;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.scenario.FaultKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /// Writes and deletes a secret, and erases it on every node, some of which crash meanwhile. A node
@@ -85,13 +84,8 @@ final class Erasures implements Activity {
             });
   }
 
-  private static NodeEraser eraser(EmbeddedEngine engine) {
-    return new NodeEraser(
-        engine.node(),
-        Optional.of(engine.store()),
-        unused -> CompletableFuture.completedFuture(List.of()),
-        List::of,
-        List::of);
+  private static ErasureRpcs.Eraser eraser(EmbeddedEngine engine) {
+    return DirectTools.eraser(engine.node(), engine.store());
   }
 
   private void eraseEverywhere(String secret, long index) {

@@ -13,6 +13,7 @@ import dengine.machine.service.CallOrigin;
 import dengine.machine.service.Outcome;
 import dengine.machine.session.Ticket;
 import dengine.operations.erase.NodeEraser;
+import dengine.operations.tools.NodeDataEditor;
 import dengine.proto.v1.ChangeRowsRequest;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.DropRequest;
@@ -212,7 +213,11 @@ final class DepotCalls {
             next.run();
           }
         };
-    anywhere(node -> onEnd(node.tools().change(request.build(), DEADLINE), ended));
+    anywhere(
+        node ->
+            onEnd(
+                new NodeDataEditor(Optional.of(node.tools())).change(request.build(), DEADLINE),
+                ended));
   }
 
   private static RowChange encode(Change change) {
@@ -237,7 +242,7 @@ final class DepotCalls {
     anywhere(
         node ->
             onEnd(
-                node.tools().drop(request.build(), DEADLINE),
+                new NodeDataEditor(Optional.of(node.tools())).drop(request.build(), DEADLINE),
                 (done, failure) ->
                     cluster
                         .coverage()
@@ -303,7 +308,10 @@ final class DepotCalls {
     var request = ChangeRowsRequest.newBuilder().setService(Depot.MAIN).setDryRun(true).build();
     DepotNode.on(
         cluster.someLeader(random),
-        node -> onSuccess(node.tools().change(request, DEADLINE), served::complete));
+        node ->
+            onSuccess(
+                new NodeDataEditor(Optional.of(node.tools())).change(request, DEADLINE),
+                served::complete));
     return served;
   }
 

@@ -1,10 +1,12 @@
-package dengine.tables.edit;
+package dengine.operations.edit;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dengine.api.InvalidRequestException;
 import dengine.proto.v1.ChangeRowsRequest;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.RowChange;
 import dengine.proto.v1.RowFault;
+import dengine.tables.runner.Editor;
 import dengine.tables.schema.KeyFormat;
 import dengine.tables.schema.StateType;
 import dengine.tables.schema.TableType;
@@ -12,6 +14,7 @@ import dengine.tables.state.CallIndexes;
 import dengine.tables.state.Keys;
 import dengine.tables.stored.StoredTable;
 import dengine.tables.stored.StoredTables;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,7 +28,7 @@ import java.util.function.LongSupplier;
 
 /// Checks an operator's changes against the stored schema, and against the classes of the tables
 /// that the leader's release has. Immutable.
-public final class RowEditor {
+public final class RowEditor implements Editor {
   private final StoredTables tables;
   private final Map<String, TableType> classes = new HashMap<>();
   private final boolean lacksParts;
@@ -40,9 +43,18 @@ public final class RowEditor {
     release.tables().forEach(table -> classes.put(table.storedName(), table));
   }
 
-  /// Adds the changes to the private writes of a call, which must be discarded after a fault or a
-  /// dry run. This runs the application's constructors.
-  public ChangeRowsResponse edit(ChangeRowsRequest request, CallIndexes call) {
+  @Override
+  public Editor.Result edit(byte[] message, CallIndexes call) {
+    try {
+      ChangeRowsRequest request = ChangeRowsRequest.parseFrom(message);
+      ChangeRowsResponse response = edit(request, call);
+      return new Editor.Result(response.toByteArray(), response.hasFault() || request.getDryRun());
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new UncheckedIOException(malformed);
+    }
+  }
+
+  private ChangeRowsResponse edit(ChangeRowsRequest request, CallIndexes call) {
     var edit = new RowEdit(call, request.getDryRun());
     List<EditedRow> rows = new ArrayList<>();
     Map<String, StoredTable> named = new TreeMap<>();

@@ -1,4 +1,4 @@
-package dengine.tables.edit;
+package dengine.operations.edit;
 
 import com.google.protobuf.ByteString;
 import dengine.proto.v1.ChangeRowsResponse;

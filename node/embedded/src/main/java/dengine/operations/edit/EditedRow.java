@@ -1,4 +1,4 @@
-package dengine.tables.edit;
+package dengine.operations.edit;
 
 import dengine.proto.v1.CheckedRow;
 import dengine.tables.stored.StoredTable;

@@ -1,4 +1,4 @@
-package dengine.tables.edit;
+package dengine.operations.edit;
 
 import dengine.machine.service.ServiceTypes;
 import dengine.proto.v1.RowFault;
