@@ -163,7 +163,7 @@ final class Erasure {
   private void requireSoundStates() {
     Optional<String> outOfService = host.outOfService().get();
     if (outOfService.isPresent()) {
-      throw new Abandoned("the node is " + outOfService.get());
+      throw new Abandoned("the node is " + outOfService.get() + "; a repair may need the old data");
     }
     for (ReplicaStatus.Member member : host.replicas().get().members()) {
       if (member.state().isAlarming()) {

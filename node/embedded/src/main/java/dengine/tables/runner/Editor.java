@@ -9,6 +9,8 @@ import java.util.function.LongSupplier;
 /// know the format of its requests and responses.
 public interface Editor {
 
+  /// How an edit has ended.
+  ///
   /// @param isVoid whether the writes must be discarded, as after a fault or a dry run
   record Result(byte[] response, boolean isVoid) {}
 
