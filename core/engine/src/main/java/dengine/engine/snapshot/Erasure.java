@@ -65,6 +65,11 @@ final class Erasure {
   private boolean isWaiting;
   private long waitingSince;
   private long receivedBefore;
+
+  /// No snapshot from this index on has the old data. Waiting for a majority to confirm the newest
+  /// one instead might never end under load.
+  private long cleanIndex;
+
   private Position lastOldEntry = Position.ORIGIN;
   private Optional<Path> stateDirectory = Optional.empty();
   private @Nullable Snapshot verified;
@@ -90,8 +95,8 @@ final class Erasure {
     steps.add(new Step(polling(this::startCleanLog, this::logStarted), null));
     steps.add(new Step(polling(eraseState, this::stateErased), null));
     awaitApplied(() -> lastOldEntry.index());
-    steps.add(new Step(polling(this::takeSnapshot, unused -> true), null));
-    awaitAgreement(() -> newestSnapshot().point().position().index());
+    steps.add(new Step(polling(this::takeSnapshot, this::snapshotTaken), null));
+    awaitAgreement(() -> cleanIndex);
     steps.add(new Step(this::keepOnlyVerified, null));
     steps.add(
         new Step(this::releaseLog, () -> "the old log is kept for a member that is catching up"));
@@ -202,16 +207,22 @@ final class Erasure {
     return snapshots.taker().request();
   }
 
-  private Snapshot newestSnapshot() {
-    return node.store()
-        .latest()
-        .orElseThrow(() -> new Abandoned("the node has discarded its state"));
+  private boolean snapshotTaken(Snapshot snapshot) {
+    cleanIndex = snapshot.point().position().index();
+    return true;
   }
 
   /// Without the older snapshots and the log, recovery has nothing to fall back on.
   private boolean keepOnlyVerified() {
-    Snapshot newest = newestSnapshot();
-    Position position = newest.point().position();
+    List<Snapshot> clean =
+        node.store().list().stream()
+            .filter(it -> it.point().position().index() >= cleanIndex)
+            .toList();
+    if (clean.isEmpty()) {
+      throw new Abandoned("the node has discarded its state");
+    }
+    Position position = clean.getFirst().point().position();
+    long newest = clean.getLast().point().position().index();
     try (SnapshotStore.Reading reading = node.store().open(position)) {
       reading.verify(snapshots.taker()::isClosing);
     } catch (IOException | StorageException unreadable) {
@@ -225,12 +236,12 @@ final class Erasure {
               + ")");
     }
     requireSoundStates(); // reading may have taken long
-    snapshots.taker().deleteOld(Math.min(position.index(), host.applier().applied()), 1);
+    snapshots.taker().deleteOld(Math.min(newest, host.applier().applied()), clean.size());
     requireNothingReceived();
-    if (node.store().list().size() > 1 || position.index() > host.applier().applied()) {
+    if (node.store().list().size() > clean.size() || newest > host.applier().applied()) {
       throw new Abandoned("the node is installing a snapshot");
     }
-    verified = newest;
+    verified = clean.getFirst();
     return true;
   }
 

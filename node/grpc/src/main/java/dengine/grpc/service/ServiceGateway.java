@@ -63,8 +63,7 @@ public final class ServiceGateway implements AutoCloseable {
     /// The leader, if it is known and serves.
     Optional<Leader> leader();
 
-    /// Adds sizes and tables to the node's status, as far as the function leaves them to its
-    // caller.
+    /// Adds to the node's status the sizes and tables that its caller may see.
     void showInStatus(Function<ServiceInfo, Optional<ServiceInfo>> visible);
   }
 

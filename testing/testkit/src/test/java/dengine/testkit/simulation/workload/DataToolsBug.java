@@ -5,6 +5,8 @@ import dengine.kv.rows.RowBatch;
 import dengine.kv.rows.RowBatch.Write;
 import dengine.kv.rows.RowSpace;
 import dengine.kv.rows.RowView;
+import dengine.machine.service.Outcome;
+import dengine.machine.service.StoredOutcome;
 import dengine.tables.runner.Header;
 import dengine.tables.runner.RunnerHost;
 import dengine.tables.state.Keys;
@@ -88,7 +90,7 @@ public enum DataToolsBug {
       }
       boolean isHidden =
           switch (bug) {
-            case PURGED_KEY_IS_FREE -> kind == Keys.KEY && !has(value, "<result");
+            case PURGED_KEY_IS_FREE -> kind == Keys.KEY && isErased(value);
             case DROP_IGNORED_BY_QUERIES ->
                 kind == Keys.SCHEMA && node.leadingTerm() == 0 && has(value, "dropping");
             default -> false;
@@ -143,6 +145,11 @@ public enum DataToolsBug {
     private static byte kindOf(byte[] key) {
       int at = new String(key, StandardCharsets.ISO_8859_1).indexOf(0) + 1;
       return at < key.length ? key[at] : 0;
+    }
+
+    private static boolean isErased(byte[] key) {
+      return StoredOutcome.decode(Arrays.copyOfRange(key, Long.BYTES, key.length))
+          instanceof Outcome.Forgotten;
     }
 
     private static boolean has(byte[] value, String text) {

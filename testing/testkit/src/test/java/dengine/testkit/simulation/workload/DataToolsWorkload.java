@@ -212,6 +212,10 @@ public final class DataToolsWorkload implements SystemUnderTest.Workload {
     }
     long purges = calls.purges;
     await(() -> calls.purges > purges, this::purge, "a purge never finishes");
+    await(
+        () -> calls.erasures.stream().allMatch(BooleanSupplier::getAsBoolean),
+        () -> {},
+        "an erasure never ends");
     quota = AMPLE_QUOTA;
     for (DepotHistory history : calls.histories.subList(0, latest.services().size())) {
       await(() -> !history.schema().isDropped(), () -> {}, "a dropped service never returns");

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
@@ -39,6 +40,9 @@ import java.util.stream.LongStream;
 /// [DepotHistory] of their service.
 final class DepotCalls {
   private static final Duration DEADLINE = Duration.ofSeconds(2);
+
+  /// The default of `dengine erase`, which leaves time to compare the states.
+  private static final Duration ERASURE_WAIT = Duration.ofSeconds(30);
   private static final int IMPORTED_ROWS = 18;
   private static final int CHUNK_ROWS = 6;
 
@@ -46,6 +50,9 @@ final class DepotCalls {
   long successes;
   long unknown;
   long purges;
+
+  /// For each erasure, whether it has ended or its node has stopped.
+  final List<BooleanSupplier> erasures = new ArrayList<>();
 
   private final SimulatedCluster cluster;
   private final RandomGenerator random;
@@ -289,8 +296,10 @@ final class DepotCalls {
                   node.tools()::purge,
                   List::of,
                   List::of);
+          var erased = eraser.eraseFiles(checkedIndex, ERASURE_WAIT);
+          erasures.add(() -> erased.isDone() || !node.equals(machine.running()));
           onSuccess(
-              eraser.eraseFiles(checkedIndex, DEADLINE),
+              erased,
               report -> {
                 if (report.getRemainingCount() == 0) {
                   var files = machine.disk().filesWith(result);
