@@ -3,6 +3,8 @@ package dengine.tables;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -35,14 +37,9 @@ final class QueryQueue {
     int running;
   }
 
-  private static final class Kinds extends ClassValue<Kind> {
-    @Override
-    protected Kind computeValue(Class<?> type) {
-      return new Kind();
-    }
-  }
+  /// With a `ClassValue`, a waiting query would keep its node alive for as long as its class.
+  private final Map<Class<?>, Kind> kinds = new ConcurrentHashMap<>();
 
-  private final Kinds kinds = new Kinds();
   private final AtomicInteger pending = new AtomicInteger();
 
   /// The kinds that have waiting queries, in the order of their turns.
@@ -53,7 +50,7 @@ final class QueryQueue {
   /// Counts a query as pending until [#release], unless too many are.
   boolean admit(Class<?> kind) {
     int all = pending.getAndIncrement();
-    int own = kinds.get(kind).pending.getAndIncrement();
+    int own = kindOf(kind).pending.getAndIncrement();
     boolean isAdmitted = all < MAX_PENDING || own < (MAX_PENDING + RESERVE - all) / 16;
     if (!isAdmitted) {
       release(kind);
@@ -62,13 +59,13 @@ final class QueryQueue {
   }
 
   void release(Class<?> kind) {
-    kinds.get(kind).pending.decrementAndGet();
+    kindOf(kind).pending.decrementAndGet();
     pending.decrementAndGet();
   }
 
   /// Adds a query that is ready to run, and returns whether its kind may start one now.
   boolean add(QueryCall call) {
-    Kind kind = kinds.get(call.kind());
+    Kind kind = kindOf(call.kind());
     if (kind.waiting.isEmpty()) {
       turns.add(kind);
     }
@@ -107,7 +104,7 @@ final class QueryQueue {
   }
 
   void finished(QueryCall call) {
-    kinds.get(call.kind()).running--;
+    kindOf(call.kind()).running--;
     running--;
   }
 
@@ -124,5 +121,9 @@ final class QueryQueue {
     }
     turns.removeIf(kind -> kind.waiting.isEmpty());
     return removed;
+  }
+
+  private Kind kindOf(Class<?> type) {
+    return kinds.computeIfAbsent(type, unused -> new Kind());
   }
 }
