@@ -1,6 +1,5 @@
 package dengine.tables.stored;
 
-import dengine.json.SchemaJson;
 import dengine.json.ValuePath;
 import dengine.tables.schema.KeyFormat;
 import dengine.tables.schema.KeyKind;
@@ -12,7 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The order and the kinds of a key's parts. It converts between the bytes of [KeyFormat] and the
-/// values of [SchemaJson]. Immutable.
+/// values of `SchemaJson`. Immutable.
 ///
 /// @param kind null for a record
 /// @param components of a record, in their order and by their stored names
