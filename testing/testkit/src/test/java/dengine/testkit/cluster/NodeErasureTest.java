@@ -15,6 +15,7 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.EngineTables;
 import dengine.engine.SnapshotOptions;
+import dengine.engine.file.ErasedState;
 import dengine.engine.file.PortableFiles;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.SnapshotStore;
@@ -37,6 +38,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -192,6 +195,25 @@ final class NodeErasureTest {
       doubts.recovered(node.nodeId(), node.node().appliedIndex());
       await().until(() -> tables.data().purge(HANG).join().isEmpty());
     }
+  }
+
+  @Test
+  void theWritesDuringAnErasureAreConfirmedBeforeTheOldLogIsGone() {
+    var node = engine.node();
+    AtomicLong written = new AtomicLong();
+    Supplier<ErasedState> write =
+        () -> {
+          engine.client().put("later", "value");
+          written.set(node.appliedIndex());
+          return ErasedState.leaving();
+        };
+
+    var remaining =
+        node.services()
+            .erase(node.appliedIndex(), HANG, () -> CompletableFuture.supplyAsync(write));
+
+    assertThat(remaining.join()).isEmpty();
+    assertThat(node.replicas().agreedIndex()).isGreaterThanOrEqualTo(written.get());
   }
 
   private void assertErases() {
