@@ -2,6 +2,7 @@ package dengine.json;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.math.MathContext;
 import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
 import java.util.Map;
@@ -41,9 +42,11 @@ final class LossyRewrite {
     double nearest = before.doubleValue();
     return before.compareTo(after) != 0
         && Double.isFinite(nearest)
-        && nearest == after.doubleValue()
-        && (after.stripTrailingZeros().precision() <= 17
-            || after.compareTo(new BigDecimal(nearest)) == 0);
+        && Stream.of(
+                BigDecimal.valueOf(nearest),
+                new BigDecimal(nearest),
+                new BigDecimal(nearest, new MathContext(17)))
+            .anyMatch(printed -> printed.compareTo(after) == 0);
   }
 
   private static boolean isTruncated(Object old, Object next) {

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 final class SchemaValues {
   private static final Set<Object> ZEROS = Set.of(false, '\0', (byte) 0, (short) 0, 0, 0L, 0f, 0d);
 
+  /// Keeps the comparison of two lists linear.
+  private static final int MAX_SHIFT = 16;
+
   private SchemaValues() {}
 
   /// Whether the maps in two otherwise equal values have the same order.
@@ -101,6 +104,13 @@ final class SchemaValues {
     Optional<String> found = Optional.empty();
     for (int i = 0; i < Math.min(before.size(), after.size()) && found.isEmpty(); i++) {
       found = find(before.get(i), after.get(i), check);
+    }
+    // An insertion or a removal shifts the pairs.
+    for (int i = 0; i < after.size() && found.isEmpty(); i++) {
+      int end = after.get(i) instanceof Map ? 0 : Math.min(before.size(), i + MAX_SHIFT);
+      for (int j = Math.max(0, i - MAX_SHIFT); j < end && found.isEmpty(); j++) {
+        found = check.of(before.get(j), after.get(i));
+      }
     }
     return found;
   }

@@ -133,7 +133,8 @@ public final class DataCalls implements AutoCloseable {
     String message = fault.getMessage();
     if (message.startsWith("conversions is missing")) {
       return message
-          + ". Pass --conversions 0 if the file is older than the table's first conversion."
+          + ". If a tool has dropped that field, restore it."
+          + " Pass --conversions 0 if the file is older than the table's first conversion."
           + " Otherwise its rows may be a mix, so export them again with this release";
     }
     if (message.startsWith("a tool may have altered")) {

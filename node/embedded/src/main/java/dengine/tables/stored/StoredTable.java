@@ -214,21 +214,23 @@ public final class StoredTable {
   /// See [SchemaJson#erasedField]. Empty if a conversion lies between the two stored rows, or the
   /// old one is malformed.
   public Optional<String> erasedField(byte[] old, byte[] next) {
-    try {
-      return old[0] != next[0] || Arrays.equals(old, next)
-          ? Optional.empty()
-          : allowingMissingFields().format(old[0]).erasedField(old, next, 1);
-    } catch (IOException malformed) {
-      return Optional.empty();
-    }
+    return compare(old, next, SchemaJson::erasedField);
   }
 
   /// See [SchemaJson#lossyRewrite]. Empty in the same cases as [#erasedField].
   public Optional<String> lossyRewrite(byte[] old, byte[] next) {
+    return compare(old, next, SchemaJson::lossyRewrite);
+  }
+
+  private interface Comparison {
+    Optional<String> of(SchemaJson format, byte[] old, byte[] next, int from) throws IOException;
+  }
+
+  private Optional<String> compare(byte[] old, byte[] next, Comparison comparison) {
     try {
       return old[0] != next[0] || Arrays.equals(old, next)
           ? Optional.empty()
-          : allowingMissingFields().format(old[0]).lossyRewrite(old, next, 1);
+          : comparison.of(allowingMissingFields().format(old[0]), old, next, 1);
     } catch (IOException malformed) {
       return Optional.empty();
     }

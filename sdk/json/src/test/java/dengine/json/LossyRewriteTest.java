@@ -1,0 +1,23 @@
+package dengine.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class LossyRewriteTest {
+  @Test
+  void aRoundedIdCanBeRepaired() {
+    assertThat(LossyRewrite.between(76561197960287930L, 76561197960287936L)).isPresent();
+    assertThat(LossyRewrite.between(76561197960287936L, 76561197960287930L)).isEmpty();
+  }
+
+  @Test
+  void aRoundedElementIsFoundAfterAnotherWasRemoved() {
+    List<Long> stored = List.of(5L, 9007199254740993L);
+
+    assertThat(SchemaValues.find(stored, List.of(9007199254740992L), LossyRewrite::between))
+        .isPresent();
+    assertThat(SchemaValues.find(stored, stored.subList(1, 2), LossyRewrite::between)).isEmpty();
+  }
+}
