@@ -5,8 +5,11 @@ import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.Json;
 import dengine.proto.v1.ExportedRows;
+import dengine.proto.v1.ReadRowsRequest;
 import dengine.proto.v1.RowPage;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -18,6 +21,9 @@ final class ExportLines {
   private final CommandContext context;
   private OptionalLong revision = OptionalLong.empty();
   private long rows;
+
+  /// The last printed key of each table, in the order of the output.
+  private final LinkedHashMap<String, String> lastKeys = new LinkedHashMap<>();
 
   ExportLines(CommandContext context) {
     this.context = context;
@@ -52,6 +58,9 @@ final class ExportLines {
       }
     }
     write(text.toString());
+    if (!page.isEmpty()) {
+      lastKeys.put(table, page.getLast().getKey());
+    }
   }
 
   private static String escaped(String json) {
@@ -68,6 +77,21 @@ final class ExportLines {
     if (context.out().checkError()) {
       throw new CommandException(ExitCode.NODE_STOPPED, "the output could not be written");
     }
+  }
+
+  /// Gives up the single revision, and returns the reads for what has not been printed. The first
+  /// may start with the last printed row.
+  List<ReadRowsRequest.Builder> remainderOf(List<String> tables) {
+    revision = OptionalLong.empty();
+    List<ReadRowsRequest.Builder> reads = new ArrayList<>();
+    var last = lastKeys.lastEntry();
+    if (last != null && !last.getValue().equals("null")) { // a cell has only that row
+      reads.add(ReadRowsRequest.newBuilder().setTable(last.getKey()).setFromKey(last.getValue()));
+    }
+    tables.stream()
+        .filter(table -> !lastKeys.containsKey(table))
+        .forEach(table -> reads.add(ReadRowsRequest.newBuilder().setTable(table)));
+    return reads;
   }
 
   boolean hasBegun() {

@@ -8,8 +8,10 @@ import dengine.proto.v1.ReadRowsRequest;
 import dengine.proto.v1.ServiceInfo;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// Prints all rows of a service.
@@ -28,6 +30,12 @@ final class ExportRowsCommand extends ToolCommand {
   @Parameters(index = "1..*", paramLabel = "TABLE", description = "Default: all that you may read.")
   List<String> tables = new ArrayList<>();
 
+  @Option(
+      names = "--consistent",
+      description =
+          "Fail if the node cannot keep one revision, instead of continuing with a warning.")
+  boolean consistent;
+
   @Override
   int run(ServiceToolCalls tools) {
     var request = ExportRowsRequest.newBuilder().setService(service).addAllTables(tables).build();
@@ -35,8 +43,8 @@ final class ExportRowsCommand extends ToolCommand {
     try {
       if (backup.isGiven()) {
         backup.read(context, services -> services.export(request, lines::accept));
-      } else if (!tools.stream(node -> node.exportRows(request), lines::accept)) {
-        exportInPages(tools, lines);
+      } else {
+        stream(tools, request, lines).ifPresent(why -> continueInPages(tools, lines, why));
       }
     } catch (RuntimeException failure) {
       if (lines.hasBegun()) {
@@ -48,19 +56,53 @@ final class ExportRowsCommand extends ToolCommand {
     return ExitCode.OK;
   }
 
-  private void exportInPages(ServiceToolCalls tools, ExportLines lines) {
+  /// Exports at one revision, or returns why the rest has to be read in pages. Scripts for release
+  /// 0.5.0 rely on an export that outlasts a slow reader and a restart.
+  private Optional<String> stream(
+      ServiceToolCalls tools, ExportRowsRequest request, ExportLines lines) {
+    try {
+      return tools.stream(node -> node.exportRows(request), lines::accept)
+          ? Optional.empty()
+          : Optional.of("the node runs release 0.5.0, which also omits removed tables");
+    } catch (CommandException failed) {
+      boolean mayContinue = lines.hasBegun() || failed.exitCode() == ExitCode.UNAVAILABLE;
+      if (consistent || !mayContinue || context.out().checkError()) {
+        throw failed;
+      }
+      return Optional.of(String.valueOf(failed.getMessage()));
+    }
+  }
+
+  private void continueInPages(ServiceToolCalls tools, ExportLines lines, String why) {
+    if (consistent) {
+      throw new CommandException(
+          ExitCode.REJECTED, "--consistent: " + why + "; export a backup with --backup");
+    }
     ServiceInfo info = find(list(tools), service);
     if (!info.getHasTables()) {
       throw new CommandException(ExitCode.REJECTED, "a service with plain fields has no rows");
     }
     context.report(
-        "warning: with release 0.5.0, rows that change meanwhile may be from different moments, and"
-            + " tables that are removed or that you may not read are left out. Use --backup"
-            + " for a complete and consistent export");
-    List<String> all = info.getTablesList().stream().map(ServiceInfo.Table::getName).toList();
-    for (String table : tables.isEmpty() ? all : tables) {
-      var request = ReadRowsRequest.newBuilder().setService(service).setTable(table);
-      var _ = RowsCommand.read(tools, request, Long.MAX_VALUE, page -> lines.print(table, page));
+        "warning: the export is not consistent: "
+            + why
+            + ". Rows that change meanwhile may be from"
+            + " different moments, and tables that you may not read are left out");
+    List<String> all =
+        info.getTablesList().stream()
+            .filter(table -> !table.getDropping())
+            .map(ServiceInfo.Table::getName)
+            .toList();
+    for (ReadRowsRequest.Builder rest : lines.remainderOf(tables.isEmpty() ? all : tables)) {
+      String printed = rest.getFromKey();
+      var _ =
+          RowsCommand.read(
+              tools,
+              rest.setService(service),
+              Long.MAX_VALUE,
+              page ->
+                  lines.print(
+                      rest.getTable(),
+                      page.stream().filter(row -> !row.getKey().equals(printed)).toList()));
     }
   }
 }

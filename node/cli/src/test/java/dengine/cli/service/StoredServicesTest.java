@@ -144,7 +144,8 @@ final class StoredServicesTest {
   }
 
   /// Exports more than the network buffers, and runs a task before the first rows are printed.
-  private static String exportAround(ShopNodes nodes, int exitCode, Runnable task) {
+  private static String exportAround(
+      ShopNodes nodes, int exitCode, boolean consistent, Runnable task) {
     var out =
         new ByteArrayOutputStream() {
           @Override
@@ -156,7 +157,15 @@ final class StoredServicesTest {
           }
         };
     int code =
-        nodes.shell.runInto(out, "service", "export", "shop", "-e", nodes.endpoints(), "-t30s");
+        nodes.shell.runInto(
+            out,
+            "service",
+            "export",
+            "shop",
+            "-e",
+            nodes.endpoints(),
+            "-t30s",
+            "--consistent=" + consistent);
     assertThat(code).as(nodes.shell.err).isEqualTo(exitCode);
     return out.toString(StandardCharsets.UTF_8);
   }
@@ -170,8 +179,14 @@ final class StoredServicesTest {
         fill(nodes, 20, "x".repeat(100_000));
       }
 
-      String whole = exportAround(nodes, 0, () -> fill(nodes, 1, "later"));
-      String broken = exportAround(nodes, 5, () -> nodes.deploy(1, ONE));
+      String whole = exportAround(nodes, 0, false, () -> fill(nodes, 1, "later"));
+      String broken = exportAround(nodes, 5, true, () -> nodes.deploy(1, ONE));
+      String resumed = exportAround(nodes, 0, false, () -> nodes.deploy(1, ONE));
+
+      assertThat(nodes.shell.err).contains("not consistent").doesNotContain("at revision");
+      assertThat(resumed.equals(exportAround(nodes, 0, true, () -> {})))
+          .as("the same rows")
+          .isTrue();
 
       assertThat(whole.lines().map(line -> line.endsWith("x\"}"))).hasSize(202).containsOnly(true);
       assertThat(broken.substring(broken.length() - 50)).contains("x\" THE EXPORT BROKE OFF");
