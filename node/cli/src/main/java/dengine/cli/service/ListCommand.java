@@ -13,6 +13,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /// Lists the services with their parts.
 @Command(
@@ -20,11 +21,14 @@ import picocli.CommandLine.Mixin;
     description = {
       "List the services with their commands, queries, tables and indexes.",
       "Removed tables and services that no node runs are listed too, with their sizes.",
-      "With -o value, only the services in use are listed."
+      "With -o json and -o value, unused services need --all."
     })
 final class ListCommand extends ToolCommand {
   @Mixin OutputOption output = new OutputOption();
   @Mixin BackupOption backup = new BackupOption();
+
+  @Option(names = "--all", description = "Include unused services with -o json and -o value.")
+  boolean all;
 
   @Override
   int run(ServiceToolCalls tools) {
@@ -36,14 +40,13 @@ final class ListCommand extends ToolCommand {
     }
     Table table = new Table("SERVICE", "PART", "NAME", "DETAILS");
     services.forEach(service -> addRows(service, table));
+    // Scripts for release 0.5.0 expect that they can call each service.
+    services.removeIf(service -> !all && (service.getUnused() || service.getDropping()));
     output.format.print(
         context,
         table,
         services.stream().map(ListCommand::json).toList(),
-        services.stream()
-            .filter(service -> !service.getUnused() && !service.getDropping())
-            .map(ServiceInfo::getName)
-            .toList());
+        services.stream().map(ServiceInfo::getName).toList());
     return ExitCode.OK;
   }
 

@@ -86,7 +86,10 @@ final class StoredServicesTest {
       ShopNodes.eventually(() -> assertThat(nodes.output("status")).contains("no member uses it"));
       assertThat(nodes.output("service", "export", "shop")).isEqualTo(exported);
       assertThat(nodes.output("service", "list", "-o", "value")).isEmpty();
-      assertThat(nodes.output("service", "list", "-o", "json")).contains("\"name\":\"shop\"");
+      assertThat(nodes.output("service", "list", "-o", "json").strip()).isEqualTo("[]");
+      assertThat(nodes.output("service", "list")).contains("shop", "used by no member");
+      assertThat(nodes.output("service", "list", "--all", "-o", "json"))
+          .contains("\"name\":\"shop\"");
       assertThat(nodes.output("service", "rows", "shop", "sessions", "1")).contains("tea");
       assertThat(nodes.call(1, "/ui/rows?service=shop&table=sales", null)).contains("milk");
       assertThat(nodes.run("service", "export", "shoe")).isEqualTo(3);
