@@ -30,7 +30,7 @@ import dengine.kv.request.RequestService;
 import dengine.kv.watch.WatchActivity;
 import dengine.kv.watch.Watches;
 import dengine.machine.Service;
-import dengine.machine.service.ServiceTypes;
+import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.session.MachineName;
 import dengine.operations.Operations;
 import dengine.operations.console.StoreAccess;
@@ -130,8 +130,8 @@ public final class EmbeddedEngine extends EmbeddedNode {
   }
 
   @Override
-  List<ServiceTypes<?, ?>> serviceTypes() {
-    return tables().all().stream().<ServiceTypes<?, ?>>map(TableService::types).toList();
+  List<ServiceEndpoint<?, ?>> serviceEndpoints() {
+    return List.copyOf(tables().all());
   }
 
   @Override

@@ -9,7 +9,7 @@ import dengine.engine.Condition;
 import dengine.engine.Node;
 import dengine.engine.NodeStatus;
 import dengine.grpc.service.ReplicatedService;
-import dengine.machine.service.ServiceTypes;
+import dengine.machine.service.ServiceEndpoint;
 import dengine.operations.ShutdownHook;
 import dengine.operations.console.StoreAccess;
 import dengine.operations.http.HttpEndpoints;
@@ -57,8 +57,8 @@ public abstract class EmbeddedNode implements AutoCloseable {
     return List.of();
   }
 
-  /// The types of those services.
-  List<ServiceTypes<?, ?>> serviceTypes() {
+  /// The endpoints of those services.
+  List<ServiceEndpoint<?, ?>> serviceEndpoints() {
     return List.of();
   }
 

@@ -227,7 +227,7 @@ final class NodeSetup {
             started.keys(),
             started.storedServices(),
             started.remoteCallers(),
-            started.serviceTypes(),
+            started.serviceEndpoints(),
             started instanceof EmbeddedEngine engine
                 ? Optional.of(engine.tables())
                 : Optional.empty(),

@@ -21,6 +21,7 @@ import dengine.machine.service.Capacities;
 import dengine.machine.service.EventCursor;
 import dengine.machine.service.LocalResults;
 import dengine.machine.service.Outcome;
+import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceTypes;
 import dengine.server.config.ServerConfig;
@@ -216,8 +217,8 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   }
 
   @Override
-  List<ServiceTypes<?, ?>> serviceTypes() {
-    return List.of(service.types());
+  List<ServiceEndpoint<?, ?>> serviceEndpoints() {
+    return List.of(service);
   }
 
   /// What serves remote callers. Internal: public for the simulator, which has no sockets.

@@ -298,6 +298,16 @@ public final class Service<S, E> {
     return with(next -> next.forbidsOutsideWrites = true);
   }
 
+  /// Lets HTTP callers and `dengine service` pass back any result or event, even if it has a null
+  /// in a collection, or in a component that is not `@Nullable`. Handlers must then expect a null
+  /// inside every type of record that the service also returns or publishes.
+  ///
+  /// A service with tables does not need this for a component that a release has added to its rows,
+  /// timers or events.
+  public Service<S, E> acceptReturnedNulls() {
+    return with(next -> next.acceptsReturnedNulls = true);
+  }
+
   /// Lets a node copy an exception from another jar, and its subclasses, field by field. If a
   /// handler throws it on the leader, callers on the other nodes then get the copy as the cause of
   /// their `ServiceFailedException`. Your own exceptions next to the state, and those in `java.*`

@@ -23,7 +23,7 @@ import dengine.grpc.service.ServiceGateway;
 import dengine.grpc.service.ServiceInspector;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.CallerAware;
-import dengine.machine.service.ServiceTypes;
+import dengine.machine.service.ServiceEndpoint;
 import dengine.operations.api.ApiLimits;
 import dengine.operations.api.ServiceApi;
 import dengine.operations.backup.ScheduledBackups;
@@ -67,7 +67,7 @@ public final class Operations {
   /// @param keys empty for a replica
   /// @param stored empty for a replica
   /// @param services the one of a replica, or those whose tables are in the store
-  /// @param serviceTypes of those services
+  /// @param serviceEndpoints of those services
   /// @param port empty if the node has no address, or the application supplied its transport
   /// @param options the defaults and limits for remote callers
   /// @param configuredMembers the members whose addresses the settings may correct
@@ -79,7 +79,7 @@ public final class Operations {
       Optional<StoreAccess> keys,
       Optional<StoreInspector> stored,
       List<ReplicatedService> services,
-      List<ServiceTypes<?, ?>> serviceTypes,
+      List<ServiceEndpoint<?, ?>> serviceEndpoints,
       Optional<TableServices> tables,
       Optional<GrpcTransport> port,
       ServiceOptions options,
@@ -162,7 +162,9 @@ public final class Operations {
     }
     SlowRequestLog slow = new SlowRequestLog(node, settings.slowRequestThreshold());
     slowRequests = slow;
-    running.serviceTypes().forEach(types -> types.observer.start(CommandSpans.INSTANCE, slow));
+    running
+        .serviceEndpoints()
+        .forEach(it -> it.types().observer.start(CommandSpans.INSTANCE, slow));
     running.port().ifPresent(port -> serveGrpc(running, port, slow));
     running.port().ifPresent(port -> serveDataTools(running, port));
     running
@@ -333,7 +335,7 @@ public final class Operations {
       for (HttpEndpoints port : ports.servingApi()) {
         ServiceApi.register(
             new ServiceApi.Port(port, limits, gateway, known, users, tls.clientCertificates()),
-            running.serviceTypes());
+            running.serviceEndpoints());
         LOG.log(
             System.Logger.Level.INFO,
             "event=service-api-started node=" + running.node().id() + " address=" + port.address());

@@ -43,6 +43,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -73,6 +74,7 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
 
   private final AtomicBoolean needsCheck = new AtomicBoolean(true);
 
+  private volatile Set<String> addedComponents = Set.of();
   private volatile Checked checked = new Checked(null, null, false);
 
   TableService(RunnerParts<S, E> parts, TableServices.Setup node, long caller, Runnable wake) {
@@ -216,6 +218,16 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   @Override
   public ServiceWorker worker() {
     return worker;
+  }
+
+  @Override
+  public boolean isAddedComponent(String name) {
+    if (addedComponents.contains(name)) {
+      return true;
+    }
+    Set<String> current = stored(service::addedComponents);
+    addedComponents = current;
+    return current.contains(name);
   }
 
   /// Submits a local caller's command. Its result is encoded.

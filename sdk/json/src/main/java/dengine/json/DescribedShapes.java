@@ -79,13 +79,19 @@ final class DescribedShapes {
 
   private void checkNull(TypeGraph.Type owner, String part, @Nullable Object read)
       throws JsonException {
-    if (read == null
-        && nulls != null
-        && !NullRules.permits(graph, owner, part, sent.contains(owner))) {
+    if (read != null || nulls == null || NullRules.permits(graph, owner, part, false)) {
+      return;
+    }
+    String problem =
+        owner.kind() == TypeGraph.Kind.RECORD
+            ? "the field is required, and must not be null"
+            : "a %s in a %s must not be null".formatted(part, graph.nameOf(owner));
+    if (!NullRules.permits(graph, owner, part, sent.contains(owner))) {
+      throw new JsonException(problem);
+    }
+    if (!nulls.acceptsBack(owner, part)) {
       throw new JsonException(
-          owner.kind() == TypeGraph.Kind.RECORD
-              ? "the field is required, and must not be null"
-              : "a %s in a %s must not be null".formatted(part, graph.nameOf(owner)));
+          problem + "; if the service has sent this null, it must declare acceptReturnedNulls()");
     }
   }
 

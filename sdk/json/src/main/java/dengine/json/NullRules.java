@@ -2,18 +2,22 @@ package dengine.json;
 
 import java.util.Collection;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Decides where a service's JSON may have a null, for the check of requests and for their
 /// documentation. Thread-safe.
 ///
-/// Java does not keep null out of a result or an event, and an old row has it in each component
-/// that was added later. So it is permitted in all records that the service sends, including their
-/// collections, and in a collection that is itself a result, because callers pass those back.
+/// Java does not keep null out of a result or an event. So it may occur in all records that the
+/// service sends, including their collections, and in a collection that is itself a result.
 /// Anywhere else, it must be declared.
 public final class NullRules {
   private final Set<String> sent;
+
+  /// Null if a request may have a null wherever a response may.
+  private final @Nullable Predicate<String> acceptedComponents;
 
   /// @param responses describe all results and events of the service
   public NullRules(Collection<TypeGraph> responses) {
@@ -21,6 +25,25 @@ public final class NullRules {
         responses.stream()
             .flatMap(graph -> wholeValues(graph).map(type -> signature(graph, type)))
             .collect(Collectors.toUnmodifiableSet());
+    this.acceptedComponents = null;
+  }
+
+  private NullRules(Set<String> sent, Predicate<String> acceptedComponents) {
+    this.sent = sent;
+    this.acceptedComponents = acceptedComponents;
+  }
+
+  /// Returns rules under which a request may pass an undeclared null back only in some components.
+  ///
+  /// @param components tests the name of a component each time a request has such a null
+  public NullRules acceptingOnly(Predicate<String> components) {
+    return new NullRules(sent, components);
+  }
+
+  /// Whether a request may have an undeclared null that is [permitted][#permits] in a response.
+  boolean acceptsBack(TypeGraph.Type owner, String part) {
+    return acceptedComponents == null
+        || (owner.kind() == TypeGraph.Kind.RECORD && acceptedComponents.test(part));
   }
 
   private static Stream<TypeGraph.Type> wholeValues(TypeGraph graph) {

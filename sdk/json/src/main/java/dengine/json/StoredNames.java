@@ -69,7 +69,7 @@ public final class StoredNames {
   }
 
   /// The current name of a stored part; null if it was removed.
-  @Nullable String current(Class<?> type, String stored) {
+  public @Nullable String current(Class<?> type, String stored) {
     for (Change change : changes) {
       if (change.type == type && change.stored.equals(stored)) {
         return change.current;

@@ -122,6 +122,7 @@ final class ServiceJsonTest {
   private ShopNodes start() {
     var service =
         Service.transactional("shop", Shop.class, Part.class)
+            .acceptReturnedNulls()
             .action(Publish.class, (_, it, context) -> context.publish(it.part))
             .command(Ship.class, (_, it, _) -> it.job);
     service = with(with(with(service, OfPart.class), OfLong.class), OfDouble.class);

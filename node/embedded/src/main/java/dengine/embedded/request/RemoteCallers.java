@@ -126,7 +126,7 @@ public final class RemoteCallers implements ReplicatedService {
   public void requireComplete(byte[] json, boolean isQuery) {
     TypeGraph all = service.types().describe(isQuery);
     try {
-      all.checkComplete(all.root(), service.types().nullRules()).require(json, 0);
+      all.checkComplete(all.root(), service.requestNulls()).require(json, 0);
     } catch (IOException incomplete) {
       throw new InvalidRequestException(String.valueOf(incomplete.getMessage()));
     }

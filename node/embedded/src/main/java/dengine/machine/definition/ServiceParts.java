@@ -64,6 +64,7 @@ public final class ServiceParts<S, E, X> {
   public @Nullable TableParts<S> tables;
 
   public boolean forbidsOutsideWrites;
+  public boolean acceptsReturnedNulls;
   public int version = 1;
   public long maxTimerBytes = 64L << 20;
   public @Nullable StateCodec<S> stateCodec;
@@ -96,6 +97,7 @@ public final class ServiceParts<S, E, X> {
     copy.view = view;
     copy.alwaysSavesView = alwaysSavesView;
     copy.tables = tables;
+    copy.acceptsReturnedNulls = acceptsReturnedNulls;
     copy.forbidsOutsideWrites = forbidsOutsideWrites;
     return copy;
   }

@@ -2,6 +2,7 @@ package dengine.machine.service;
 
 import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
+import dengine.json.NullRules;
 import dengine.machine.session.Ticket;
 import java.time.Duration;
 import java.util.Optional;
@@ -17,6 +18,18 @@ public interface ServiceEndpoint<S, E> {
   ServiceMonitor monitor();
 
   ServiceWorker worker();
+
+  /// Whether a release has added a component with this name, so that older data has null in it.
+  /// Unlike the other methods, this may read from the store, and throws if that fails.
+  default boolean isAddedComponent(String name) {
+    return false;
+  }
+
+  /// Where the requests of callers without the classes may have a null.
+  default NullRules requestNulls() {
+    NullRules all = types().nullRules();
+    return types().parts.acceptsReturnedNulls ? all : all.acceptingOnly(this::isAddedComponent);
+  }
 
   /// Submits a remote caller's command.
   ///

@@ -291,7 +291,7 @@ public final class ServiceTypes<S, E> {
     return new ResponseFormat(Objects.requireNonNull(events));
   }
 
-  /// Where the requests of callers without the classes may have a null.
+  /// Where the JSON of this service may have a null.
   public NullRules nullRules() {
     NullRules rules = nullRules;
     if (rules == null) {

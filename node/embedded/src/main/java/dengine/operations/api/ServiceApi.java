@@ -13,11 +13,13 @@ import dengine.grpc.auth.HttpCallers;
 import dengine.grpc.request.RequestPipeline;
 import dengine.grpc.service.ReplicatedService;
 import dengine.grpc.service.ServiceGateway;
+import dengine.json.NullRules;
 import dengine.json.ResponseFormat;
 import dengine.json.TypeGraph;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Caller;
 import dengine.kv.access.CallerAware;
+import dengine.machine.service.ServiceEndpoint;
 import dengine.machine.service.ServiceTypes;
 import dengine.operations.http.HttpEndpoints;
 import dengine.operations.http.HttpLoad;
@@ -69,19 +71,21 @@ public final class ServiceApi {
 
   private final Port port;
   private final ServiceTypes<?, ?> types;
+  private final NullRules nulls;
 
   /// By the name of a record, the response if it is posted to the wrong directory.
   private final Map<String, HttpReply> misplaced = new ConcurrentHashMap<>();
 
-  private ServiceApi(Port port, ServiceTypes<?, ?> types) {
+  private ServiceApi(Port port, ServiceEndpoint<?, ?> service) {
     this.port = port;
-    this.types = types;
+    this.types = service.types();
+    this.nulls = service.requestNulls();
   }
 
   /// Registers the routes of a node's services.
-  public static void register(Port port, List<ServiceTypes<?, ?>> services) {
+  public static void register(Port port, List<ServiceEndpoint<?, ?>> services) {
     port.http.serveUnknown("/services/", NOT_FOUND);
-    services.forEach(types -> new ServiceApi(port, types).register());
+    services.forEach(service -> new ServiceApi(port, service).register());
   }
 
   /// Makes the server's own errors below a directory look like those of the API.
@@ -148,7 +152,7 @@ public final class ServiceApi {
           "%s is a %s; post it to %s"
               .formatted(name, areQueries ? "query" : "command", base + name);
       misplaced.put(name, ApiErrors.reply(404, "not_found", advice));
-      TypeGraph.Check check = all.checkComplete(all.part(all.root(), name), types.nullRules());
+      TypeGraph.Check check = all.checkComplete(all.part(all.root(), name), nulls);
       port.http.servePost(
           base + name,
           post ->

@@ -9,8 +9,11 @@ import dengine.machine.service.ServiceTypes;
 import dengine.tables.schema.Compatibility;
 import dengine.tables.schema.MessageTypes;
 import dengine.tables.schema.Schema;
+import dengine.tables.state.RowReader;
 import dengine.tables.state.StateBinder;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// A service with tables whose types have been checked, for one start of one node. Thread-safe.
@@ -79,6 +82,11 @@ public record Definition<S, E>(
 
   public String name() {
     return types.name();
+  }
+
+  /// See [dengine.tables.schema.ReleaseHistory#addedComponents].
+  public Set<String> addedComponents(RowReader rows) {
+    return check.history(rows).addedComponents(Objects.requireNonNull(types.parts.tables).names());
   }
 
   /// Compares this release with a stored schema.

@@ -50,7 +50,7 @@ final class AddedComponents {
     }
   }
 
-  private static boolean isInsideValue(String path, String parent) {
+  static boolean isInsideValue(String path, String parent) {
     return path.substring(parent.length() + 1).chars().anyMatch(it -> ".<[{=".indexOf(it) >= 0);
   }
 

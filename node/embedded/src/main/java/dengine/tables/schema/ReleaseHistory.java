@@ -2,6 +2,7 @@ package dengine.tables.schema;
 
 import dengine.json.LaterComponents;
 import dengine.json.SchemaPaths;
+import dengine.json.StoredNames;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -72,6 +73,33 @@ public final class ReleaseHistory {
     added.find(state.paths(), tables.elements(), true);
     added.find(messages.paths.parts(), stored(MessageTypes.TIMER).toList(), false);
     return added.result();
+  }
+
+  /// This release's names for the components that stored rows, timers or events may lack, because
+  /// they are newer than their record.
+  public Set<String> addedComponents(StoredNames names) {
+    Set<String> added = addedTo(tables, state.paths(), names);
+    added.addAll(addedTo(history, messages.paths.parts(), names));
+    return added;
+  }
+
+  private static Set<String> addedTo(
+      Schema stored, Map<String, SchemaPaths.Part> own, StoredNames names) {
+    Map<String, Integer> since = new HashMap<>();
+    stored.with(own).elements().forEach(it -> since.putIfAbsent(it.path(), it.generation()));
+    Set<String> added = new HashSet<>();
+    for (String path : own.keySet()) {
+      int dot = path.lastIndexOf('.');
+      String parent = path.substring(0, Math.max(dot, 0));
+      SchemaPaths.Part record = own.get(parent);
+      Class<?> owner = record == null ? null : record.owner();
+      if (owner != null
+          && !AddedComponents.isInsideValue(path, parent)
+          && since.getOrDefault(path, 0) > since.getOrDefault(parent, 0)) {
+        Optional.ofNullable(names.current(owner, path.substring(dot + 1))).ifPresent(added::add);
+      }
+    }
+    return added;
   }
 
   private Stream<Schema.Element> stored(String prefix) {
