@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,12 +34,17 @@ public class InterleavedSnapshotTakerTest {
 
   private static final int INVOCATIONS = ModelThreads.invocations(150);
 
-  /// Writes a first log line outside the checker: the logger's initialisation has loops that the
-  /// checker mistakes for endless ones.
+  private static final Logger LOG = Logger.getLogger(SnapshotTaker.class.getName());
+
+  /// The checker mistakes the loop that escapes a long log line for an endless one.
   @BeforeAll
-  static void writeOneLine() {
-    System.getLogger(SnapshotTaker.class.getName())
-        .log(System.Logger.Level.INFO, () -> "event=%s number=%d".formatted("first-line", 1));
+  static void turnLoggingOff() {
+    LOG.setLevel(Level.OFF);
+  }
+
+  @AfterAll
+  static void restoreLogging() {
+    LOG.setLevel(null);
   }
 
   @Test
