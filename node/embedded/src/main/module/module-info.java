@@ -13,8 +13,11 @@ module dengine.embedded {
   requires transitive dengine.tls;
   requires dengine.grpc;
   requires dengine.json;
+  requires dengine.proto;
   requires com.google.common.util.concurrent.internal;
   requires com.google.gson;
+  requires com.google.protobuf;
+  requires io.grpc;
   requires io.netty.buffer;
   requires io.netty.codec;
   requires io.netty.codec.http;
