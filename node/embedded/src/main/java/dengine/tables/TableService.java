@@ -59,6 +59,9 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   /// @param passes whether the obstacle ends with a drop that is in progress
   private record Checked(byte @Nullable [] schema, @Nullable String obstacle, boolean passes) {}
 
+  /// The components that are newer than their records, according to these parts of the schema.
+  private record Added(byte @Nullable [] schema, byte @Nullable [] history, Set<String> names) {}
+
   private final RunnerParts<S, E> parts;
   private final Definition<S, E> service;
   private final Runner<S, E> runner;
@@ -74,7 +77,7 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
 
   private final AtomicBoolean needsCheck = new AtomicBoolean(true);
 
-  private volatile Set<String> addedComponents = Set.of();
+  private volatile Added added = new Added(null, null, Set.of());
   private volatile Checked checked = new Checked(null, null, false);
 
   TableService(RunnerParts<S, E> parts, TableServices.Setup node, long caller, Runnable wake) {
@@ -222,12 +225,18 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
 
   @Override
   public boolean isAddedComponent(String name) {
-    if (addedComponents.contains(name)) {
-      return true;
+    return added.names.contains(name) || stored(this::refreshAdded).names.contains(name);
+  }
+
+  private Added refreshAdded(RowReader rows) {
+    byte[] schema = rows.get(Keys.of(Keys.SCHEMA));
+    byte[] history = rows.get(Keys.history());
+    Added last = added;
+    if (!Arrays.equals(last.schema, schema) || !Arrays.equals(last.history, history)) {
+      last = new Added(schema, history, service.addedComponents(rows));
+      added = last;
     }
-    Set<String> current = stored(service::addedComponents);
-    addedComponents = current;
-    return current.contains(name);
+    return last;
   }
 
   /// Submits a local caller's command. Its result is encoded.

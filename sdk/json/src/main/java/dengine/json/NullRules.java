@@ -35,7 +35,7 @@ public final class NullRules {
 
   /// Returns rules under which a request may pass an undeclared null back only in some components.
   ///
-  /// @param components tests the name of a component each time a request has such a null
+  /// @param components tests a name such as `Job.text` each time a request has such a null
   public NullRules acceptingOnly(Predicate<String> components) {
     return new NullRules(sent, components);
   }
@@ -43,7 +43,8 @@ public final class NullRules {
   /// Whether a request may have an undeclared null that is [permitted][#permits] in a response.
   boolean acceptsBack(TypeGraph.Type owner, String part) {
     return acceptedComponents == null
-        || (owner.kind() == TypeGraph.Kind.RECORD && acceptedComponents.test(part));
+        || (owner.kind() == TypeGraph.Kind.RECORD
+            && acceptedComponents.test(owner.name() + "." + part));
   }
 
   private static Stream<TypeGraph.Type> wholeValues(TypeGraph graph) {

@@ -21,13 +21,13 @@ import picocli.CommandLine.Option;
     description = {
       "List the services with their commands, queries, tables and indexes.",
       "Removed tables and services that no node runs are listed too, with their sizes.",
-      "With -o json and -o value, unused services need --all."
+      "With -o json and -o value, services that the node does not run need --all."
     })
 final class ListCommand extends ToolCommand {
   @Mixin OutputOption output = new OutputOption();
   @Mixin BackupOption backup = new BackupOption();
 
-  @Option(names = "--all", description = "Include unused services with -o json and -o value.")
+  @Option(names = "--all", description = "List every stored service with -o json and -o value.")
   boolean all;
 
   @Override
@@ -41,7 +41,7 @@ final class ListCommand extends ToolCommand {
     Table table = new Table("SERVICE", "PART", "NAME", "DETAILS");
     services.forEach(service -> addRows(service, table));
     // Scripts for release 0.5.0 expect that they can call each service.
-    services.removeIf(service -> !all && (service.getUnused() || service.getDropping()));
+    services.removeIf(service -> !all && (service.getOnlyStored() || service.getDropping()));
     output.format.print(
         context,
         table,

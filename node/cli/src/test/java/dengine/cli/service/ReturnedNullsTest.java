@@ -42,7 +42,9 @@ final class ReturnedNullsTest {
 
     record Finish(Job job) implements Command<Void> {}
 
-    record Assign(Owner owner) implements Command<Void> {}
+    record Team(Owner owner) {}
+
+    record Assign(Team team) implements Command<Team> {}
 
     record State(Table<Long, Job> jobs) {}
 
@@ -50,7 +52,7 @@ final class ReturnedNullsTest {
         Service.transactional("shop", State.class)
             .query(Get.class, (state, _) -> state.jobs.get(1L).orElseThrow())
             .action(Finish.class, (_, _, _) -> {})
-            .action(Assign.class, (_, _, _) -> {});
+            .command(Assign.class, (_, assign, _) -> assign.team);
   }
 
   interface Third {
@@ -96,7 +98,9 @@ final class ReturnedNullsTest {
       assertThat(nodes.run("service", "submit", "shop", "Finish", body(old))).isZero();
       assertThat(post(nodes, "Finish", old.replace("[]", "null"))).startsWith("400");
       assertThat(post(nodes, "Finish", old.replace("null", "{'name':null}"))).startsWith("400");
-      assertThat(nodes.call(1, "commands/Assign", "{\"owner\":null}")).startsWith("400");
+      assertThat(nodes.call(1, "commands/Assign", "{\"team\":{\"owner\":null}}"))
+          .startsWith("400")
+          .contains("must not be null");
 
       nodes.deploy(1, Third.SERVICE);
       awaitSuccess(nodes, "Finish", "{'title':'a','tags':[],'worker':null}");

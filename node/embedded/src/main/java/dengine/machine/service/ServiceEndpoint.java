@@ -19,8 +19,8 @@ public interface ServiceEndpoint<S, E> {
 
   ServiceWorker worker();
 
-  /// Whether a release has added a component with this name, so that older data has null in it.
-  /// Unlike the other methods, this may read from the store, and throws if that fails.
+  /// Whether a release has added a component such as `Job.text`, so that older data has null in it.
+  /// Unlike the other methods, this may read the stored schema, and throws if that fails.
   default boolean isAddedComponent(String name) {
     return false;
   }

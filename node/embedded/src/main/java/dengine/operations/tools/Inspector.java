@@ -75,7 +75,7 @@ public final class Inspector implements ServiceInspector {
 
   @Override
   public ServiceInfo describe() {
-    ServiceInfo.Builder info = describeData();
+    ServiceInfo.Builder info = describeData().setOnlyStored(running == null);
     if (running != null) {
       info.setHasEvents(running.types().hasEvents())
           .addAllCommands(requests(false))

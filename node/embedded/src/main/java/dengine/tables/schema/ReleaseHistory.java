@@ -76,7 +76,7 @@ public final class ReleaseHistory {
   }
 
   /// This release's names for the components that stored rows, timers or events may lack, because
-  /// they are newer than their record.
+  /// they are newer than their record. They have the form `Job.text`.
   public Set<String> addedComponents(StoredNames names) {
     Set<String> added = addedTo(tables, state.paths(), names);
     added.addAll(addedTo(history, messages.paths.parts(), names));
@@ -96,7 +96,8 @@ public final class ReleaseHistory {
       if (owner != null
           && !AddedComponents.isInsideValue(path, parent)
           && since.getOrDefault(path, 0) > since.getOrDefault(parent, 0)) {
-        Optional.ofNullable(names.current(owner, path.substring(dot + 1))).ifPresent(added::add);
+        Optional.ofNullable(names.current(owner, path.substring(dot + 1)))
+            .ifPresent(name -> added.add(owner.getSimpleName() + "." + name));
       }
     }
     return added;
