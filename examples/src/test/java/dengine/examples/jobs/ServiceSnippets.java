@@ -20,7 +20,7 @@ final class ServiceSnippets {
   static void caller() {
     try (var queue = ReplicaClient.connect(JobEvent.class, "jobs-0.jobs:9081,jobs-1.jobs:9081")) {
       long id = queue.submit(new Add("resize photo")); // applied exactly once
-      long left = queue.query(new Unfinished()); // linearizable
+      long left = queue.query(new Unfinished()); // linearizable, unless you pass a ReadPolicy
       System.out.println("added job " + id + " of " + left);
     }
   }

@@ -1,7 +1,6 @@
 package dengine.tables.runner;
 
 import dengine.kv.rows.RowBatch.Write;
-import dengine.machine.definition.KeyRetention;
 import dengine.machine.service.ConsumerCall;
 import dengine.machine.service.ServiceMonitor;
 import dengine.tables.runner.SpaceAccount.Rank;
@@ -38,7 +37,7 @@ final class Admission {
   private final FeedRows feed;
   private final ServiceMonitor monitor;
   private final PendingRows rows;
-  private final KeyRetention retention;
+  private final IdempotencyRows keys;
 
   Admission(
       SpaceAccount.Share space,
@@ -46,13 +45,13 @@ final class Admission {
       FeedRows feed,
       ServiceMonitor monitor,
       PendingRows rows,
-      KeyRetention retention) {
+      IdempotencyRows keys) {
     this.space = space;
     this.header = header;
     this.feed = feed;
     this.monitor = monitor;
     this.rows = rows;
-    this.retention = retention;
+    this.keys = keys;
   }
 
   /// Claims the space for a call, or returns why the call must have no effect.
@@ -63,12 +62,14 @@ final class Admission {
       return new Reply.Rejected(Reply.Reason.OVERLOAD, header.summary().whyFeedIsFull());
     }
     boolean freesSpace = demand.data + demand.key + neededEvents <= 0;
-    if (demand.key > 0 && !space.mayKeepKeys(header.keyBytes + demand.key, freesSpace)) {
-      return outOfQuota(
-          ("the idempotency keys take %d bytes, which is their share of the quota, and a new one"
-                  + " lasts %s; omit the key, raise limits.max_data_size on all nodes, or deploy a"
-                  + " shorter Service.idempotencyKeyRetention with shortenStoredIdempotencyKeys")
-              .formatted(header.keyBytes, retention.text()));
+    if (demand.key > 0) {
+      long keyBytes = header.keyBytes + demand.key;
+      if (!space.mayKeepKeys(keyBytes + keyBytes / 4, false)) {
+        keys.warnOfSize();
+      }
+      if (!space.mayKeepKeys(keyBytes, freesSpace)) {
+        return outOfQuota(keys.whyFull());
+      }
     }
     // Within their share, keys only count against a command that adds data. A key may well be
     // larger than the job that its command works off.

@@ -106,8 +106,7 @@ final class Epoch<S, E> {
     this.header = Header.read(rows.layer);
     this.callers = new CallerRows(rows, header, parts.capacities().callers());
     this.timers = new TimerRows(rows, header);
-    this.keys =
-        new IdempotencyRows(rows, header, service.keyRetention(), clock.atMost(clock.appliedAt()));
+    this.keys = new IdempotencyRows(rows, header, service, clock.atMost(clock.appliedAt()));
     this.release = LeadingRelease.register(service, rows);
     this.indexes = new CatalogRows(rows, parts.indexes(), id);
     this.drops = new Drops(parts, rows, header, indexes, callers);
@@ -118,7 +117,7 @@ final class Epoch<S, E> {
     this.space = parts.space().open(parts.host(), parts.capacities().feedBytes());
     this.background = new BackgroundWork(rows, indexes, drops, space);
     this.feed = new FeedRows(rows, header, space, EventIds.newOrigin(parts, id));
-    this.admission = new Admission(space, header, feed, monitor, rows, service.keyRetention());
+    this.admission = new Admission(space, header, feed, monitor, rows, keys);
     monitor.isJammed = feed.exceeds(FeedRows.JAMMED);
   }
 

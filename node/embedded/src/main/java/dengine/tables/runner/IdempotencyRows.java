@@ -1,5 +1,6 @@
 package dengine.tables.runner;
 
+import dengine.api.log.SafeLogger;
 import dengine.api.service.UniqueIndexException;
 import dengine.kv.rows.RowBatch.Write;
 import dengine.kv.rows.RowSpace;
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// Stores the outcomes of commands with an idempotency key, each as `fingerprint:8 outcome sent:16`
 /// and with an empty row in the order of expiry. Owned by the runner.
 public final class IdempotencyRows {
+  private static final System.Logger LOG = SafeLogger.of(IdempotencyRows.class.getName());
+
   /// The keys of one service may take one part in so many of the quota.
   static final int QUOTA_SHARE = 4;
 
@@ -71,6 +74,7 @@ public final class IdempotencyRows {
 
   private final PendingRows rows;
   private final Header header;
+  private final Definition<?, ?> service;
   private final long retentionMillis;
 
   /// No key expires before this cluster time.
@@ -84,7 +88,9 @@ public final class IdempotencyRows {
   private long shortenAt;
 
   /// @param takeoverTime the keys of earlier epochs were stored before this cluster time
-  IdempotencyRows(PendingRows rows, Header header, KeyRetention retention, long takeoverTime) {
+  IdempotencyRows(PendingRows rows, Header header, Definition<?, ?> service, long takeoverTime) {
+    KeyRetention retention = service.keyRetention();
+    this.service = service;
     this.retentionMillis = retention.time().toMillis();
     this.shortenAt = retention.shortensStored() ? takeoverTime + retentionMillis : Long.MAX_VALUE;
     this.header = header;
@@ -150,6 +156,31 @@ public final class IdempotencyRows {
         new Write(Keys.concat(Keys.of(Keys.KEY_EXPIRY, expiry), key), NOTHING));
   }
 
+  /// Logs that the keys have nearly filled their share, at most once a minute.
+  void warnOfSize() {
+    service
+        .types()
+        .log
+        .report(
+            "idempotency-keys-nearly-full",
+            "",
+            () -> "bytes=%d advice=\"%s\"".formatted(header.keyBytes, advice()));
+  }
+
+  String whyFull() {
+    return "the idempotency keys take %d bytes, which is their share of the quota; %s"
+        .formatted(header.keyBytes, advice());
+  }
+
+  private String advice() {
+    String time = service.keyRetention().text();
+    return shortenAt != Long.MAX_VALUE
+        ? "wait, because the older keys are deleted once this leader has led for " + time
+        : ("a new key lasts %s, so raise limits.max_data_size on all nodes, or deploy a shorter"
+                + " Service.idempotencyKeyRetention with shortenStoredIdempotencyKeys")
+            .formatted(time);
+  }
+
   static long growth(List<Write> writes) {
     return writes.stream().mapToLong(it -> CallRows.growth(it.key, null, it.value)).sum();
   }
@@ -203,6 +234,8 @@ public final class IdempotencyRows {
       Write first = rows.layer.first(Keys.of(Keys.KEY_EXPIRY, latest + 1), Keys.endOf(FIRST));
       if (first == null) {
         shortenAt = Long.MAX_VALUE;
+        LOG.log(
+            System.Logger.Level.INFO, "event=idempotency-keys-shortened service=" + service.name());
       } else {
         drop(first);
       }

@@ -76,6 +76,9 @@ final class KeyRetentionSimulationTest {
     List.of(1, 2, 3).forEach(cluster::restart);
 
     assertThat(cluster.takeUntilKnown("first")).isEqualTo(first);
+    assertThat(cluster.take("early").exceptionNow())
+        .hasMessageContaining("wait, because")
+        .hasMessageNotContaining("deploy");
     cluster.run(MINUTE.toMillis() + 5000);
     for (int i = 0; i < 20; i++) {
       assertThat(cluster.take("next-" + i)).isCompleted();
