@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Commands that are submitted on any node are applied exactly once, under all simulated faults.
 final class ExactlyOnceSimulationTest {
 
-  private static final int SEEDS = TestSeed.count(40);
+  private static final int SEEDS = TestSeed.count(80);
   private static final int SEEDS_TO_FIND_A_BUG = 500;
   private static final Logger ENGINE = Logger.getLogger("dengine");
 

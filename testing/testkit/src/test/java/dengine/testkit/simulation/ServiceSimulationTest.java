@@ -80,7 +80,7 @@ final class ServiceSimulationTest {
     "TIMER_IS_LOST, never fired",
     "WORKER_OVERSLEEPS, ms late",
     "EVENT_IS_LOST, is not the event that was published",
-    "POSITION_IS_INCLUSIVE, a subscriber got event",
+    "POSITION_IS_INCLUSIVE, a subscriber (got event|at [0-9]+ was wrongly told)",
     "CONSUMER_FAILURE_IS_IGNORED, the consumer has missed",
     "CONSUMER_IS_NOT_REGISTERED, a stuck consumer stops no commands",
     "RETRY_IS_A_NEW_COMMAND, was applied twice",

@@ -79,6 +79,10 @@ public final class ExpectedSnapshots
     halfFull = true;
   }
 
+  public boolean isHalfFull() {
+    return halfFull;
+  }
+
   @Override
   public boolean fitsOnlyAfterDiscard(long snapshotBytes, long stateBytes) {
     return halfFull && !list().isEmpty();

@@ -117,6 +117,10 @@ public final class PersistentFaults {
   /// cluster down, and so does a majority in which one node has lost its disk or its state.
   private boolean isDispensable(
       SimulatedMachine machine, List<Integer> broken, List<Membership> all) {
+    // A half-full follower keeps its outdated state until enough other voters have one again.
+    if (machine.lacksState() && machines().stream().anyMatch(PersistentFaults::isHalfFull)) {
+      return false;
+    }
     List<Integer> without = new ArrayList<>(broken);
     if (membershipOperators.wiped() != 0) {
       without.add(membershipOperators.wiped());
@@ -128,6 +132,10 @@ public final class PersistentFaults {
                 !it.learners().contains(machine.id())
                     && hasMajority(it.voters(), without)
                     && (it.outgoing().isEmpty() || hasMajority(it.outgoing(), without)));
+  }
+
+  private static boolean isHalfFull(SimulatedMachine machine) {
+    return machine.disk().log().filter(log -> log.snapshots().isHalfFull()).isPresent();
   }
 
   private static boolean hasMajority(List<Integer> voters, List<Integer> without) {
