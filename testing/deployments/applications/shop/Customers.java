@@ -27,6 +27,7 @@ final class Customers implements AutoCloseable {
   private final Map<Long, Long> prices = new ConcurrentHashMap<>();
 
   private final Set<Long> rejected = ConcurrentHashMap.newKeySet();
+  private final Set<Long> unknown = ConcurrentHashMap.newKeySet();
   private final AtomicLong lastId = new AtomicLong();
   private final Queue<Long> events = new ConcurrentLinkedQueue<>();
   private ReplicaClient<Api.Placed> client;
@@ -86,9 +87,9 @@ final class Customers implements AutoCloseable {
       if (!(failure.getCause() instanceof QuotaExceededException)) {
         throw failure;
       }
-      // The leader was killed, and the retry met the full quota. The new leader would have returned
-      // the result of a committed attempt, so the audit requires that this order is absent too.
-      rejected.add(id);
+      // The leader was killed, and the retry met the full quota. A follower may still hold an
+      // earlier attempt, which succeeds once there is space.
+      unknown.add(id);
     }
     LockSupport.parkNanos(20_000_000);
   }
@@ -120,12 +121,15 @@ final class Customers implements AutoCloseable {
   }
 
   /// Checks that exactly the acknowledged orders are stored, each with one run of its command and
-  /// its timer, and one event.
+  /// its timer, and one event. An order with an unknown outcome is absent, or passes the same checks.
   ///
   /// @param hasNotes whether the release of every node can read them, and has the indexes
   String audit(boolean hasNotes) {
     Nodes.await("all timers", () -> lines().stream().allMatch(line -> line.reminders() > 0));
     List<Api.Line> lines = lines();
+    lines.stream()
+        .filter(line -> unknown.contains(line.id()))
+        .forEach(line -> prices.putIfAbsent(line.id(), line.price()));
     Nodes.require(
         lines.size() == prices.size(),
         lines.size() + " orders are stored, and " + prices.size() + " acknowledged");
