@@ -113,7 +113,10 @@ class SettingPropertiesTest {
   private String sample(String key) {
     return switch (key) {
       case "cluster.cluster_id" -> "c0ffee";
-      case "cluster.listen_address", "cluster.join", "monitoring.http_address" ->
+      case "cluster.listen_address",
+          "cluster.join",
+          "monitoring.http_address",
+          "monitoring.service_api_address" ->
           TestPorts.address();
       case "cluster.initial_cluster" -> "1=" + TestPorts.address();
       case "cluster.member_pattern" -> "127.0.0.{ordinal}:" + TestPorts.port();
