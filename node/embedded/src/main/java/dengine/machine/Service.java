@@ -303,7 +303,7 @@ public final class Service<S, E> {
   /// inside every type of record that the service also returns or publishes.
   ///
   /// A service with tables does not need this for a component that a release has added to its rows,
-  /// or to timers or events that it has already had with d-engine 0.6.0.
+  /// or to its timers or events after an earlier release has led with d-engine 0.6.0.
   public Service<S, E> acceptReturnedNulls() {
     return with(next -> next.acceptsReturnedNulls = true);
   }

@@ -44,9 +44,20 @@ final class LossyRewrite {
         && Double.isFinite(nearest)
         && Stream.of(
                 BigDecimal.valueOf(nearest),
+                shortest(nearest),
                 new BigDecimal(nearest),
                 new BigDecimal(nearest, new MathContext(17)))
             .anyMatch(printed -> printed.compareTo(after) == 0);
+  }
+
+  /// Before Java 19, `Double.toString` sometimes prints more digits than it needs.
+  private static BigDecimal shortest(double value) {
+    for (int digits = 1; ; digits++) {
+      BigDecimal printed = new BigDecimal(value, new MathContext(digits));
+      if (printed.doubleValue() == value) {
+        return printed;
+      }
+    }
   }
 
   private static boolean isTruncated(Object old, Object next) {
