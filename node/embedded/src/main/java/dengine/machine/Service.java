@@ -278,8 +278,9 @@ public final class Service<S, E> {
 
   /// Applies this release's [#idempotencyKeyRetention] also to the keys that were stored for a
   /// longer time, which frees their space. They are deleted once one node has been the leader for
-  /// the new time, so each key still lasts at least that long. Remove the declaration afterwards.
-  /// Only for a service with tables.
+  /// the new time, so each key still lasts at least that long. Keys that would expire within the
+  /// next such period may stay until then. Remove the declaration afterwards. Only for a service
+  /// with tables.
   public Service<S, E> shortenStoredIdempotencyKeys() {
     TableParts<S> tables = tables("shortenStoredIdempotencyKeys");
     var retention = new KeyRetention(tables.keyRetention().time(), true);

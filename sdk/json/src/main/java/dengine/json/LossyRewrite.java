@@ -3,8 +3,10 @@ package dengine.json;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.MathContext;
+import java.math.RoundingMode;
 import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -53,9 +55,12 @@ final class LossyRewrite {
   /// Before Java 19, `Double.toString` sometimes prints more digits than it needs.
   private static BigDecimal shortest(double value) {
     for (int digits = 1; ; digits++) {
-      BigDecimal printed = new BigDecimal(value, new MathContext(digits));
-      if (printed.doubleValue() == value) {
-        return printed;
+      // Doubles are farther apart above a power of two, so only the larger decimal may fit there.
+      for (RoundingMode mode : List.of(RoundingMode.HALF_EVEN, RoundingMode.UP)) {
+        BigDecimal printed = new BigDecimal(value, new MathContext(digits, mode));
+        if (printed.doubleValue() == value) {
+          return printed;
+        }
       }
     }
   }

@@ -2,6 +2,7 @@ package dengine.json;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.math.BigDecimal;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -12,6 +13,16 @@ final class LossyRewriteTest {
       assertThat(LossyRewrite.between(1152921504606846977L, printed)).isPresent();
     }
     assertThat(LossyRewrite.between(76561197960287930L, 76561197960287940L)).isPresent();
+  }
+
+  @Test
+  void theShortestFormOfAPowerOfTwoIsRecognized() {
+    BigDecimal large = new BigDecimal(0x1p89);
+    BigDecimal small = new BigDecimal(-0x1p-44);
+
+    assertThat(LossyRewrite.between(large, new BigDecimal("6.189700196426902e26"))).isPresent();
+    assertThat(LossyRewrite.between(small, new BigDecimal("-5.684341886080802e-14"))).isPresent();
+    assertThat(LossyRewrite.between(large, large.add(BigDecimal.ONE))).isEmpty();
   }
 
   @Test
