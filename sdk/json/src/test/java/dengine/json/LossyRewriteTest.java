@@ -17,8 +17,8 @@ final class LossyRewriteTest {
 
   @Test
   void theShortestFormOfAPowerOfTwoIsRecognized() {
-    BigDecimal large = new BigDecimal(0x1p89);
-    BigDecimal small = new BigDecimal(-0x1p-44);
+    BigDecimal large = new BigDecimal(Math.scalb(1.0, 89));
+    BigDecimal small = new BigDecimal(Math.scalb(-1.0, -44));
 
     assertThat(LossyRewrite.between(large, new BigDecimal("6.189700196426902e26"))).isPresent();
     assertThat(LossyRewrite.between(small, new BigDecimal("-5.684341886080802e-14"))).isPresent();
