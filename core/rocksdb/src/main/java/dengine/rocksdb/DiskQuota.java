@@ -1,22 +1,26 @@
 package dengine.rocksdb;
 
 import dengine.engine.spi.Capacity;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The data quota of a store: either a configured size, or a limit derived from the free disk
-/// space. Querying RocksDB and the disk takes microseconds, so the result is cached briefly.
+/// space. Querying the disk takes microseconds, so that limit is cached briefly. The size of the
+/// data never is, because the leader would miss the writes that it has just applied.
 ///
 /// Thread-safe.
 final class DiskQuota {
 
   private static final long VALID_NANOS = 50_000_000;
 
-  private record CachedCapacity(Capacity capacity, long at) {}
+  /// A delete or a restore changes the size of the data without changing the free space, so the
+  /// limit only holds for about the size that it was derived from.
+  private static final long VALID_BYTES = 1 << 20;
+
+  private record DiskLimit(long bytes, long liveBytes, long at) {}
 
   private final DiskSpace disk;
   private final long configured;
-  private volatile @Nullable CachedCapacity latest;
+  private volatile @Nullable DiskLimit latest;
 
   /// @param configured the maximum total size of keys and values; 0 for as much as fits on the disk
   DiskQuota(DiskSpace disk, long configured) {
@@ -24,24 +28,26 @@ final class DiskQuota {
     this.configured = configured;
   }
 
-  /// The last result; null if it is outdated.
-  @Nullable Capacity recent() {
-    CachedCapacity known = latest;
-    return known != null && System.nanoTime() - known.at < VALID_NANOS ? known.capacity : null;
-  }
-
   /// @param liveBytes bytes of keys and values. Not of files: their size differs between nodes that
   ///     hold the same
-  Capacity capacity(LongSupplier liveBytes) {
-    long live = liveBytes.getAsLong();
-    Capacity fresh = configured == 0 ? ofDisk(live) : new Capacity(live, configured);
-    latest = new CachedCapacity(fresh, System.nanoTime());
-    return fresh;
+  Capacity capacity(long liveBytes) {
+    if (configured != 0) {
+      return new Capacity(liveBytes, configured);
+    }
+    long limit = diskLimit(liveBytes);
+    return limit == Long.MAX_VALUE ? Capacity.UNLIMITED : new Capacity(liveBytes, limit);
   }
 
-  private Capacity ofDisk(long used) {
-    return disk.isKnown()
-        ? new Capacity(used, Math.max(0, used + disk.free() - disk.reserve()))
-        : Capacity.UNLIMITED;
+  private long diskLimit(long liveBytes) {
+    DiskLimit known = latest;
+    if (known != null
+        && System.nanoTime() - known.at < VALID_NANOS
+        && Math.abs(liveBytes - known.liveBytes) < VALID_BYTES) {
+      return known.bytes;
+    }
+    long limit =
+        disk.isKnown() ? Math.max(0, liveBytes + disk.free() - disk.reserve()) : Long.MAX_VALUE;
+    latest = new DiskLimit(limit, liveBytes, System.nanoTime());
+    return limit;
   }
 }

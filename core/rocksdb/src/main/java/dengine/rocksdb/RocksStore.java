@@ -388,12 +388,7 @@ public final class RocksStore implements KeyValueStore {
   }
 
   private Capacity dataCapacity() {
-    Capacity recent = quota.recent();
-    return recent != null
-        ? recent
-        : published.measure(
-            snapshot ->
-                quota.capacity(() -> snapshot.applied.liveBytes() + history.chargedBytes()));
+    return quota.capacity(published.peek().applied.liveBytes() + history.chargedBytes());
   }
 
   /// The memory for leases if it is used up; null otherwise.

@@ -73,7 +73,7 @@ final class FullDiskTest {
     DiskSpace space = DiskSpace.of(RocksOptions.of(directory));
     long stored = 2 * disk.getTotalSpace(); // compressed
 
-    Capacity capacity = new DiskQuota(space, 0).capacity(() -> stored);
+    Capacity capacity = new DiskQuota(space, 0).capacity(stored);
 
     assertThat(capacity.usedBytes()).isEqualTo(stored);
     assertThat(capacity.limitBytes() - stored)
