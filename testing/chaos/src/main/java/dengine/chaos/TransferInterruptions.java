@@ -19,8 +19,10 @@ import java.util.concurrent.TimeUnit;
 /// chunk. For one thread.
 final class TransferInterruptions {
 
-  /// Chunks that are requested at a time by default, and one that is being written.
-  private static final long MAX_CHUNKS_IN_FLIGHT = 5;
+  /// A receiver requests this many chunks at first, and at most one more for each that arrives.
+  private static final long INITIAL_WINDOW = 4;
+
+  private static final long MAX_WINDOW = 64;
 
   private final ProcessCluster cluster;
   private final int receiver;
@@ -35,6 +37,9 @@ final class TransferInterruptions {
   private int restarted;
   private long resentBytes;
   private long maxResentBytes;
+
+  /// The most that can have been in flight at the kills, in total.
+  private long inFlightBytes;
 
   /// @param wanted how often the receiver shall be killed
   /// @param chunk the size of a chunk in bytes
@@ -98,6 +103,9 @@ final class TransferInterruptions {
     }
     cluster.kill(receiver);
     long received = data.receivedBytes();
+    long window = Math.min(MAX_WINDOW, INITIAL_WINDOW + Math.max(0, received - from) / chunk);
+    // One more chunk may be partly written.
+    inFlightBytes += Math.min(window * chunk, bytes - received) + chunk;
     cluster.start(receiver);
     String next = awaitRequest(requests.size());
     if (ServerLog.number(next, "index") != ServerLog.number(current, "index")) {
@@ -173,8 +181,10 @@ final class TransferInterruptions {
     if (restarted > 0) {
       failures.add("%d of %d transfers were not resumed".formatted(restarted, killed));
     }
-    if (sentTwice() > killed * MAX_CHUNKS_IN_FLIGHT * chunk) {
-      failures.add(sentTwice() + " bytes were sent twice");
+    if (sentTwice() > inFlightBytes) {
+      failures.add(
+          "%d bytes were sent twice, but at most %d were in flight"
+              .formatted(sentTwice(), inFlightBytes));
     }
     return failures;
   }
