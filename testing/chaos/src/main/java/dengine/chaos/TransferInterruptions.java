@@ -104,7 +104,7 @@ final class TransferInterruptions {
     cluster.kill(receiver);
     long received = data.receivedBytes();
     long window = Math.min(MAX_WINDOW, INITIAL_WINDOW + Math.max(0, received - from) / chunk);
-    // One more chunk may be partly written.
+    // The receiver may also discard up to one chunk when it resumes.
     inFlightBytes += Math.min(window * chunk, bytes - received) + chunk;
     cluster.start(receiver);
     String next = awaitRequest(requests.size());
@@ -189,7 +189,8 @@ final class TransferInterruptions {
     return failures;
   }
 
-  /// Includes what was in flight when the receiver was killed.
+  /// Includes what was in flight when the receiver was killed. Assumes that the receiver reuses no
+  /// large part of an earlier snapshot.
   private long sentTwice() throws IOException {
     return sent() - arrivedBytes();
   }
@@ -214,7 +215,7 @@ final class TransferInterruptions {
 
   String result() throws IOException {
     return ("RESULT catch-up part=interrupted kills=%d resumed=%d other_file=%d bytes=%d"
-            + " sent=%d sent_twice=%d"
+            + " sent=%d sent_twice=%d allowed_twice=%d"
             + " pieces_twice_per_kill=%.2f had_and_sent_again=%d most_at_once=%d")
         .formatted(
             killed,
@@ -223,6 +224,7 @@ final class TransferInterruptions {
             arrivedBytes(),
             sent(),
             sentTwice(),
+            inFlightBytes,
             sentTwice() / (double) chunk / Math.max(1, killed),
             resentBytes,
             maxResentBytes);

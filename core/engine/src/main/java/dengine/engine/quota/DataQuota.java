@@ -185,8 +185,9 @@ public final class DataQuota {
 
   /// Whether less than a quarter of the quota is free, counting the writes in flight.
   public boolean isNearlyFull() {
+    long inFlight = pending.get(); // first, or a write that is applied meanwhile would be missed
     long free = freeBytes();
-    return free - pending.get() < (free + machine.capacity().lastingBytes()) / 4;
+    return free - inFlight < (free + machine.capacity().lastingBytes()) / 4;
   }
 
   private boolean takeHeadroom(long written) {

@@ -125,7 +125,8 @@ public final class SpaceAccount {
 
     /// By how much the data may still grow, once the spare events have made way.
     long room() {
-      return freeBytes() + spare.get() - claimed.get();
+      long claims = claimed.get(); // first, or a batch that is applied meanwhile would be missed
+      return freeBytes() + spare.get() - claims;
     }
 
     /// Whether a build may add so many bytes. It leaves the commands as much as it has taken, up to
