@@ -229,8 +229,10 @@ public final class MajorityClock {
     if (reading == null) {
       return OptionalLong.empty();
     }
+    // An answer may have replaced this reading in the map by now.
     boolean isInDoubt =
-        peers.values().stream().anyMatch(it -> it.isCurrent(now) && it.mayPrecede(latest));
+        reading.mayPrecede(latest)
+            || peers.values().stream().anyMatch(it -> it.isCurrent(now) && it.mayPrecede(latest));
     return isInDoubt && awaitsAnswers(latest, now)
         ? OptionalLong.empty()
         : known(reading.millis(latest, own, now));

@@ -6,6 +6,7 @@ import dengine.engine.replica.PeerReport.ClockCheck;
 import dengine.engine.spi.Clock;
 import dengine.raft.Membership;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -157,6 +158,25 @@ final class MajorityClockTest implements Clock {
     }
 
     assertThat(time).hasValue(right());
+  }
+
+  @Test
+  void anAnswerThatArrivesDuringACallDoesNotConfirmTheReportBeforeIt() {
+    for (int round = 0; round < 200; round++) {
+      ownError += 60_000;
+      assertThat(clocks.ofPeer(2)).isEmpty();
+      report(3, wallMillis(), clocks.asked());
+
+      var answer = CompletableFuture.runAsync(() -> report(2, wallMillis(), clocks.asked()));
+      OptionalLong time = OptionalLong.empty();
+      while (time.isEmpty() && !answer.isDone()) {
+        time = clocks.ofPeer(2);
+      }
+      answer.join();
+
+      assertThat(time).isIn(OptionalLong.empty(), OptionalLong.of(wallMillis()));
+      assertThat(clocks.ofPeer(2)).hasValue(wallMillis());
+    }
   }
 
   @Test
