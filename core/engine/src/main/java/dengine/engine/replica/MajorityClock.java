@@ -52,7 +52,15 @@ public final class MajorityClock {
   ///
   /// @param offset the wall clock minus the monotonic clock, in milliseconds
   /// @param deadline until when callers wait for the peers
-  private record Step(int number, long offset, long deadline) {}
+  private record Step(int number, long offset, long deadline) {
+
+    /// The wall clock after this step, even if it was read just before it. Peers that agree with
+    /// one side of a step must not confirm the other.
+    long wallMillis(long read, long now) {
+      long expected = offset + now / NANOS_PER_MILLI;
+      return Math.abs(read - expected) <= TOLERANCE_MILLIS ? read : expected;
+    }
+  }
 
   /// @param wallMillis [PeerReport#NO_CLOCK] if the peer's release does not report it
   /// @param step the number of this node's latest step when the report arrived
@@ -125,8 +133,10 @@ public final class MajorityClock {
   /// Records the clock in a peer's report.
   public void reported(int peer, long wallMillis, ClockCheck check, long now) {
     boolean isAwaited = repeats != 0;
-    long own = clock.wallMillis();
-    Step latest = latestStep(own, clock.nanoTime());
+    long wall = clock.wallMillis();
+    long readAt = clock.nanoTime();
+    Step latest = latestStep(wall, readAt);
+    long own = latest.wallMillis(wall, readAt);
     Reading before = peers.get(peer);
     if (before == null) {
       peers.values().removeIf(reading -> !reading.isCurrent(now));
@@ -162,9 +172,10 @@ public final class MajorityClock {
 
   /// @param asks whether a caller waits, so that the peers should be asked about a step
   private OptionalLong estimate(Membership members, long recorded, boolean asks) {
-    long own = clock.wallMillis();
+    long wall = clock.wallMillis();
     long now = clock.nanoTime();
-    Step latest = latestStep(own, now);
+    Step latest = latestStep(wall, now);
+    long own = latest.wallMillis(wall, now);
     List<Integer> voters =
         members.outgoing().isEmpty()
             ? members.voters()
@@ -222,9 +233,10 @@ public final class MajorityClock {
   /// have answered. Otherwise a caller would use it in place of a [#millis] that is about to be
   /// known.
   public OptionalLong ofPeer(int peer) {
-    long own = clock.wallMillis();
+    long wall = clock.wallMillis();
     long now = clock.nanoTime();
-    Step latest = latestStep(own, now);
+    Step latest = latestStep(wall, now);
+    long own = latest.wallMillis(wall, now);
     Reading reading = current(peer, now);
     if (reading == null) {
       return OptionalLong.empty();

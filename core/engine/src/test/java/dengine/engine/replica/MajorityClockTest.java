@@ -21,6 +21,7 @@ final class MajorityClockTest implements Clock {
   private long elapsed;
   private long ownError;
   private int requests;
+  private Runnable afterNextReading = () -> {};
   private final MajorityClock clocks = new MajorityClock(1, this, () -> requests++);
 
   @Override
@@ -30,7 +31,11 @@ final class MajorityClockTest implements Clock {
 
   @Override
   public long wallMillis() {
-    return right() + ownError;
+    long millis = right() + ownError;
+    Runnable interleaved = afterNextReading;
+    afterNextReading = () -> {};
+    interleaved.run();
+    return millis;
   }
 
   @BeforeEach
@@ -177,6 +182,32 @@ final class MajorityClockTest implements Clock {
       assertThat(time).isIn(OptionalLong.empty(), OptionalLong.of(wallMillis()));
       assertThat(clocks.ofPeer(2)).hasValue(wallMillis());
     }
+  }
+
+  @Test
+  void aReportThatIsRecordedDuringAStepDoesNotConfirmIt() {
+    afterNextReading =
+        () -> {
+          ownError = 3_600_000;
+          clocks.follow(THREE);
+        };
+
+    report(2, right(), 0);
+
+    assertThat(clocks.millis(THREE, 0)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aClockThatIsCorrectedDuringACallDoesNotGiveItsWrongTime(boolean ofPeer) {
+    ownError = 3_600_000;
+    afterNextReading =
+        () -> {
+          ownError = 0;
+          allAgree();
+        };
+
+    assertThat(ofPeer ? clocks.ofPeer(2) : clocks.millis(THREE, 0)).hasValue(right());
   }
 
   @Test
