@@ -52,15 +52,11 @@ public final class MajorityClock {
   ///
   /// @param offset the wall clock minus the monotonic clock, in milliseconds
   /// @param deadline until when callers wait for the peers
-  private record Step(int number, long offset, long deadline) {
+  private record Step(int number, long offset, long deadline) {}
 
-    /// The wall clock after this step, even if it was read just before it. Peers that agree with
-    /// one side of a step must not confirm the other.
-    long wallMillis(long read, long now) {
-      long expected = offset + now / NANOS_PER_MILLI;
-      return Math.abs(read - expected) <= TOLERANCE_MILLIS ? read : expected;
-    }
-  }
+  /// This node's clocks, and the step that they belong to. A peer that agrees with the time before
+  /// a step must not confirm the time after it, or the reverse.
+  private record Sample(long wallMillis, long nanoTime, Step step) {}
 
   /// @param wallMillis [PeerReport#NO_CLOCK] if the peer's release does not report it
   /// @param step the number of this node's latest step when the report arrived
@@ -133,10 +129,9 @@ public final class MajorityClock {
   /// Records the clock in a peer's report.
   public void reported(int peer, long wallMillis, ClockCheck check, long now) {
     boolean isAwaited = repeats != 0;
-    long wall = clock.wallMillis();
-    long readAt = clock.nanoTime();
-    Step latest = latestStep(wall, readAt);
-    long own = latest.wallMillis(wall, readAt);
+    Sample sample = sample();
+    long own = sample.wallMillis;
+    Step latest = sample.step;
     Reading before = peers.get(peer);
     if (before == null) {
       peers.values().removeIf(reading -> !reading.isCurrent(now));
@@ -172,10 +167,10 @@ public final class MajorityClock {
 
   /// @param asks whether a caller waits, so that the peers should be asked about a step
   private OptionalLong estimate(Membership members, long recorded, boolean asks) {
-    long wall = clock.wallMillis();
-    long now = clock.nanoTime();
-    Step latest = latestStep(wall, now);
-    long own = latest.wallMillis(wall, now);
+    Sample sample = sample();
+    long own = sample.wallMillis;
+    long now = sample.nanoTime;
+    Step latest = sample.step;
     List<Integer> voters =
         members.outgoing().isEmpty()
             ? members.voters()
@@ -233,10 +228,10 @@ public final class MajorityClock {
   /// have answered. Otherwise a caller would use it in place of a [#millis] that is about to be
   /// known.
   public OptionalLong ofPeer(int peer) {
-    long wall = clock.wallMillis();
-    long now = clock.nanoTime();
-    Step latest = latestStep(wall, now);
-    long own = latest.wallMillis(wall, now);
+    Sample sample = sample();
+    long own = sample.wallMillis;
+    long now = sample.nanoTime;
+    Step latest = sample.step;
     Reading reading = current(peer, now);
     if (reading == null) {
       return OptionalLong.empty();
@@ -262,15 +257,20 @@ public final class MajorityClock {
     return OptionalLong.of(millis);
   }
 
-  private Step latestStep(long own, long now) {
+  private Sample sample() {
+    long own = clock.wallMillis();
+    long now = clock.nanoTime();
     Step last = step;
-    return Math.abs(offset(own, now) - last.offset) <= TOLERANCE_MILLIS ? last : noticeStep();
+    return Math.abs(offset(own, now) - last.offset) <= TOLERANCE_MILLIS
+        ? new Sample(own, now, last)
+        : noticeStep();
   }
 
   /// Reads the clocks again, because a pause between two readings looks like a step.
-  private synchronized Step noticeStep() {
+  private synchronized Sample noticeStep() {
     long now = clock.nanoTime();
-    long offset = offset(clock.wallMillis(), now);
+    long own = clock.wallMillis();
+    long offset = offset(own, now);
     Step last = step;
     if (Math.abs(offset - last.offset) > TOLERANCE_MILLIS) {
       // A drifting clock must not prolong a wait forever if a peer is heard, but gets no check.
@@ -278,7 +278,7 @@ public final class MajorityClock {
       long deadline = isAwaited ? last.deadline : now + CONFIRMATION_NANOS;
       step = new Step(last.number + 1, offset, deadline);
     }
-    return step;
+    return new Sample(own, now, step);
   }
 
   private static long offset(long wallMillis, long nanoTime) {

@@ -211,6 +211,25 @@ final class MajorityClockTest implements Clock {
   }
 
   @Test
+  void aFrozenWallClockKeepsItsTimeAcrossPauses() {
+    Clock frozen =
+        new Clock() {
+          @Override
+          public long nanoTime() {
+            elapsed += 100;
+            return elapsed * 1_000_000;
+          }
+
+          @Override
+          public long wallMillis() {
+            return 5000;
+          }
+        };
+
+    assertThat(new MajorityClock(1, frozen, () -> {}).millis(Membership.of(1), 0)).hasValue(5000);
+  }
+
+  @Test
   void thisClockIsNoSubstituteForAMajority() {
     elapsed += 5001;
 
