@@ -268,8 +268,8 @@ public final class MajorityClock {
 
   /// Reads the clocks again, because a pause between two readings looks like a step.
   private synchronized Sample noticeStep() {
+    long own = clock.wallMillis(); // first, so that a pause cannot put the time ahead
     long now = clock.nanoTime();
-    long own = clock.wallMillis();
     long offset = offset(own, now);
     Step last = step;
     if (Math.abs(offset - last.offset) > TOLERANCE_MILLIS) {

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dengine.engine.replica.PeerReport.ClockCheck;
 import dengine.engine.spi.Clock;
 import dengine.raft.Membership;
+import java.util.ArrayDeque;
+import java.util.List;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,11 +25,17 @@ final class MajorityClockTest implements Clock {
   private long ownError;
   private int requests;
   private Runnable afterNextReading = () -> {};
+
+  /// For how many milliseconds the thread pauses after each of the next reads of either clock.
+  private final Queue<Integer> pauses = new ArrayDeque<>();
+
   private final MajorityClock clocks = new MajorityClock(1, this, () -> requests++);
 
   @Override
   public long nanoTime() {
-    return elapsed * 1_000_000;
+    long nanos = elapsed * 1_000_000;
+    pause();
+    return nanos;
   }
 
   @Override
@@ -35,6 +44,7 @@ final class MajorityClockTest implements Clock {
     Runnable interleaved = afterNextReading;
     afterNextReading = () -> {};
     interleaved.run();
+    pause();
     return millis;
   }
 
@@ -210,6 +220,22 @@ final class MajorityClockTest implements Clock {
     assertThat(ofPeer ? clocks.ofPeer(2) : clocks.millis(THREE, 0)).hasValue(right());
   }
 
+  /// The first pause looks like a step, so the clocks are read again.
+  @ParameterizedTest
+  @ValueSource(ints = {1, 40, 50, 51, 900})
+  void pausesBetweenTheReadsOfTheClocksNeverPutTheTimeAhead(int secondPause) {
+    pauses.addAll(List.of(60, 0, secondPause));
+    clocks.follow(THREE);
+    assertThat(pauses).isEmpty();
+
+    // Node 2 is gone and node 3 is ahead, so the time continues from what was last known.
+    elapsed += 6000;
+    report(3, right() + 3_600_000, 0);
+    elapsed += 2000;
+
+    assertThat(clocks.millis(THREE, 0)).hasValue(right());
+  }
+
   @Test
   void aFrozenWallClockKeepsItsTimeAcrossPauses() {
     Clock frozen =
@@ -263,6 +289,10 @@ final class MajorityClockTest implements Clock {
     restarted.reported(3, right() - 30_000, ClockCheck.NONE, nanoTime());
 
     assertThat(restarted.millis(THREE, right() - 5000)).hasValue(right() - 5000);
+  }
+
+  private void pause() {
+    elapsed += pauses.isEmpty() ? 0 : pauses.remove();
   }
 
   private long right() {
