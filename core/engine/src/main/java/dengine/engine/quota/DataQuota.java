@@ -147,7 +147,10 @@ public final class DataQuota {
   /// By how many bytes the state may grow until the first voter is full, not counting the writes in
   /// flight. Negative if a voter is over its limit.
   public long freeBytes() {
-    Capacity own = machine.capacity();
+    return freeBytes(machine.capacity());
+  }
+
+  private long freeBytes(Capacity own) {
     long ceiling = own.limitBytes();
     for (Map.Entry<Integer, Report> peer : reports.entrySet()) {
       if (isVoter.test(peer.getKey())) {
@@ -186,8 +189,9 @@ public final class DataQuota {
   /// Whether less than a quarter of the quota is free, counting the writes in flight.
   public boolean isNearlyFull() {
     long inFlight = pending.get(); // first, or a write that is applied meanwhile would be missed
-    long free = freeBytes();
-    return free - inFlight < (free + machine.capacity().lastingBytes()) / 4;
+    Capacity own = machine.capacity();
+    long free = freeBytes(own);
+    return free - inFlight < (free + own.lastingBytes()) / 4;
   }
 
   private boolean takeHeadroom(long written) {

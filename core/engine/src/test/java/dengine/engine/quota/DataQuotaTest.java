@@ -175,16 +175,58 @@ final class DataQuotaTest {
     assertThat(quota.rejectionOf(new byte[10])).isNull();
   }
 
+  @Test
+  void aWriteThatIsAppliedDuringTheCheckStillMakesTheStateNearlyFull() {
+    applyAfterTheNextRead(80);
+
+    assertThat(quota.isNearlyFull()).isTrue();
+  }
+
+  @Test
+  void aWriteThatIsAppliedDuringTheCheckDoesNotEnlargeTheQuota() {
+    applyAfterTheNextRead(75);
+
+    assertThat(quota.isNearlyFull()).isFalse();
+  }
+
+  @Test
+  void aWriteThatIsAppliedDuringTheCheckStillTakesItsSpace() {
+    applyAfterTheNextRead(80);
+
+    assertThat(quota.rejectionOf(new byte[21])).isInstanceOf(NodeException.Refused.class);
+  }
+
+  @Test
+  void aWriteThatIsAppliedDuringTheCheckLeavesTheRestFree() {
+    applyAfterTheNextRead(80);
+
+    assertThat(quota.rejectionOf(new byte[20])).isNull();
+  }
+
+  /// Starts empty with a 100-byte limit, and applies a pending write right after the size is read.
+  private void applyAfterTheNextRead(long bytes) {
+    machine.capacity = new Capacity(0, 100);
+    quota.pendingBytes().set(bytes);
+    machine.afterRead =
+        () -> {
+          machine.capacity = new Capacity(bytes, 100);
+          quota.pendingBytes().set(0);
+        };
+  }
+
   /// A state machine that only has a size.
   private static final class Sized implements StateMachine {
 
     private Capacity capacity = Capacity.UNLIMITED;
     private long growth = Long.MAX_VALUE;
     private long written;
+    private Runnable afterRead = () -> {};
 
     @Override
     public Capacity capacity() {
-      return capacity;
+      Capacity read = capacity;
+      afterRead.run();
+      return read;
     }
 
     @Override
