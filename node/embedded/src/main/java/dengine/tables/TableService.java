@@ -225,7 +225,12 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
 
   @Override
   public boolean isAddedComponent(String name) {
-    return added.names.contains(name) || stored(this::refreshAdded).names.contains(name);
+    try {
+      return added.names.contains(name) || stored(this::refreshAdded).names.contains(name);
+    } catch (StorageException unreadable) {
+      throw new ClusterUnavailableException(
+          "this node cannot read the service's schema; retry, or use another node", unreadable);
+    }
   }
 
   private Added refreshAdded(RowReader rows) {

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dengine.api.ClusterUnavailableException;
+import dengine.api.service.Command;
+import dengine.embedded.EmbeddedEngine;
 import dengine.engine.spi.StorageException;
+import dengine.json.NullRules;
+import dengine.machine.Service;
 import dengine.machine.service.Capacities;
 import dengine.machine.service.EventCursor;
 import dengine.tables.Bank.Erase;
@@ -13,6 +17,10 @@ import dengine.tables.Bank.Open;
 import dengine.tables.runner.RunnerHost;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -25,6 +33,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// A service outlasts a store that cannot be read until it has received a snapshot.
 final class UnreadableStoreTest {
+
+  record Note(String text) {}
+
+  record Echo(Note note) implements Command<Note> {}
 
   @TempDir Path directory;
 
@@ -91,6 +103,50 @@ final class UnreadableStoreTest {
       bank.submit(new Open("ada", 1)); // changes the rows as a snapshot does, without an event
 
       await().atMost(PATIENCE).until(() -> seen.equals(List.of(1L)));
+    }
+  }
+
+  /// Only the stored schema tells whether a release has added the component that is null.
+  @ParameterizedTest
+  @MethodSource("failures")
+  void aNullThatCannotBeCheckedReachesNoHandlerAndCanBeRetried(RuntimeException duringCheck)
+      throws Exception {
+    List<Note> handled = new CopyOnWriteArrayList<>();
+    var service =
+        Service.transactional("bank", Bank.class)
+            .command(
+                Echo.class,
+                (bank, echo, context) -> {
+                  handled.add(echo.note());
+                  return echo.note();
+                });
+    try (var cluster = cluster(1, NullRules.class)) {
+      cluster.set("monitoring.http_address", "127.0.0.1:0").set("monitoring.service_api", "true");
+      var node = cluster.startAll(service).node(1);
+      node.service(service).submit(new Echo(new Note("before")));
+
+      failure = duringCheck;
+      assertThat(echoOverHttp(node, "null")).isEqualTo(503);
+      assertThat(failedReads).hasPositiveValue();
+
+      failure = null;
+      assertThat(echoOverHttp(node, "null")).isEqualTo(400);
+      assertThat(echoOverHttp(node, "\"after\"")).isEqualTo(200);
+      assertThat(handled).containsOnly(new Note("before"), new Note("after"));
+    }
+  }
+
+  /// Returns the status of the response.
+  private static int echoOverHttp(EmbeddedEngine node, String jsonText) throws Exception {
+    String address = node.httpAddress().orElseThrow();
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://" + address + "/services/bank/commands/Echo"))
+            .header("Content-Type", "application/json")
+            .timeout(PATIENCE)
+            .POST(HttpRequest.BodyPublishers.ofString("{\"note\":{\"text\":" + jsonText + "}}"))
+            .build();
+    try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode();
     }
   }
 }

@@ -11,6 +11,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Without a declaration, a handler gets no null from HTTP, except in an added component.
 @Timeout(120)
@@ -69,6 +71,43 @@ final class ReturnedNullsTest {
             .command(Finish.class, (_, finish, _) -> finish.job);
   }
 
+  /// This service returns its timer and event records, but stores neither in a table.
+  interface FirstMessages {
+    record Reminder(String text) {}
+
+    record Notice(String text) {}
+
+    record Remind(Reminder job) implements Command<Reminder> {}
+
+    record Announce(Notice job) implements Command<Notice> {}
+
+    record State(Table<Long, String> notes) {}
+
+    Service<State, Notice> SERVICE =
+        Service.transactional("shop", State.class, Notice.class)
+            .timer(Reminder.class, (_, _, _) -> {})
+            .command(Remind.class, (_, remind, _) -> remind.job)
+            .command(Announce.class, (_, announce, _) -> announce.job);
+  }
+
+  interface SecondMessages {
+    record Reminder(String text, String owner) {}
+
+    record Notice(String text, String owner) {}
+
+    record Remind(Reminder job) implements Command<Reminder> {}
+
+    record Announce(Notice job) implements Command<Notice> {}
+
+    record State(Table<Long, String> notes) {}
+
+    Service<State, Notice> SERVICE =
+        Service.transactional("shop", State.class, Notice.class)
+            .timer(Reminder.class, (_, _, _) -> {})
+            .command(Remind.class, (_, remind, _) -> remind.job)
+            .command(Announce.class, (_, announce, _) -> announce.job);
+  }
+
   @TempDir Path directory;
 
   @Test
@@ -105,6 +144,36 @@ final class ReturnedNullsTest {
       nodes.deploy(1, Third.SERVICE);
       awaitSuccess(nodes, "Finish", "{'title':'a','tags':[],'worker':null}");
       assertThat(post(nodes, "Finish", "{'title':null,'tags':[],'worker':null}")).startsWith("400");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Remind", "Announce"})
+  void aComponentThatIsAddedToATimerOrAnEventMayBeNull(String command) {
+    try (var nodes = new ShopNodes(directory, 1, FirstMessages.SERVICE)) {
+      awaitSuccess(nodes, command, "{'text':'a'}");
+
+      nodes.deploy(1, SecondMessages.SERVICE);
+      awaitSuccess(nodes, command, "{'text':'a','owner':'ada'}");
+
+      assertThat(post(nodes, command, "{'text':'a','owner':null}"))
+          .isEqualTo("200 {\"text\":\"a\",\"owner\":null}");
+      assertThat(post(nodes, command, "{'text':null,'owner':'ada'}"))
+          .startsWith("400")
+          .contains(".text", "acceptReturnedNulls");
+      assertThat(post(nodes, command, "{'text':'a'}")).startsWith("400").contains("owner");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Remind", "Announce"})
+  void aComponentThatATimerOrAnEventAlwaysHadIsStillChecked(String command) {
+    try (var nodes = new ShopNodes(directory, 1, SecondMessages.SERVICE)) {
+      awaitSuccess(nodes, command, "{'text':'a','owner':'ada'}");
+
+      assertThat(post(nodes, command, "{'text':'a','owner':null}"))
+          .startsWith("400")
+          .contains(".owner", "acceptReturnedNulls");
     }
   }
 
