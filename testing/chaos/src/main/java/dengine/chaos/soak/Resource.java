@@ -4,7 +4,8 @@ import java.util.Locale;
 
 /// Something that a node may leak.
 public enum Resource {
-  /// What the node counts toward its quota. The workload keeps its data constant.
+  /// What the node counts toward its quota. The keys and rows of the workload stay constant, but
+  /// the callers that a service remembers add up until they reach their limit.
   DATA("KiB", 512),
   /// The live objects after a full collection.
   HEAP("KiB", 2 << 10),
