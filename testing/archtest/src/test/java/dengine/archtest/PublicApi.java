@@ -20,8 +20,9 @@ import java.util.stream.Stream;
 /// Everything that an application outside the project can name, one line each: types with what they
 /// are, constructors, methods and fields, inherited ones included.
 ///
-/// A line says what callers were compiled against. What may change without breaking them (`final`,
-/// `abstract`, `default`, names of parameters) is not in it.
+/// A line says what callers were compiled against. The modifiers of a type appear only as what they
+/// permit, `instantiate TYPE` and `extend TYPE`, so that they can be relaxed. The records of
+/// releases before 0.6.0 lack these two kinds of lines.
 final class PublicApi {
 
   private static final Set<String> OF_EVERY_OBJECT = Set.of("equals", "hashCode", "toString");
@@ -95,6 +96,12 @@ final class PublicApi {
   private void add(Class<?> type) {
     lines.add("type " + type.getName() + " " + kind(type));
     supertypes(type).forEach(above -> lines.add("type " + type.getName() + " is " + above));
+    if (isInstantiable(type)) {
+      lines.add("instantiate " + type.getName());
+    }
+    if (isExtensible(type)) {
+      lines.add("extend " + type.getName());
+    }
     Stream.concat(
             Arrays.stream(type.getMethods()),
             Arrays.stream(type.getDeclaredMethods()).filter(PublicApi::isProtected))
@@ -103,17 +110,31 @@ final class PublicApi {
         .filter(method -> !OF_EVERY_OBJECT.contains(method.getName()))
         .filter(included)
         .forEach(method -> lines.add("method " + type.getName() + " " + signature(method)));
-    for (Constructor<?> constructor : type.getDeclaredConstructors()) {
-      boolean visible = Modifier.isPublic(constructor.getModifiers()) || isProtected(constructor);
-      if (visible && included.test(constructor)) {
-        lines.add("new " + type.getName() + parameters(constructor));
-      }
-    }
+    constructors(type).forEach(one -> lines.add("new " + type.getName() + parameters(one)));
     for (Field field : type.getFields()) {
       if (!field.getDeclaringClass().getName().startsWith("java.")) {
         lines.add("field " + type.getName() + " " + field.getName() + " " + name(field));
       }
     }
+  }
+
+  /// Kotlin treats a sealed class as abstract, although Java can call its constructors.
+  private boolean isInstantiable(Class<?> type) {
+    return !type.isSealed()
+        && !Modifier.isAbstract(type.getModifiers())
+        && Arrays.stream(type.getConstructors()).anyMatch(included);
+  }
+
+  private boolean isExtensible(Class<?> type) {
+    return !type.isSealed()
+        && !Modifier.isFinal(type.getModifiers())
+        && (type.isInterface() || constructors(type).findAny().isPresent());
+  }
+
+  private Stream<Constructor<?>> constructors(Class<?> type) {
+    return Arrays.stream(type.getDeclaredConstructors())
+        .filter(one -> Modifier.isPublic(one.getModifiers()) || isProtected(one))
+        .filter(included);
   }
 
   private static boolean isProtected(Executable member) {

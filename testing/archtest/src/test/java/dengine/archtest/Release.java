@@ -3,6 +3,7 @@ package dengine.archtest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Executable;
+import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -57,10 +58,18 @@ record Release(Set<String> lines) {
 
   /// What applications could use in this release and these types no longer offer. What was released
   /// must stay even if it is internal now.
+  ///
+  /// A concrete class may be unsealed, because a `switch` over it must cover the class itself.
   List<String> removedFrom(List<Class<?>> types) {
     Set<String> current = of(types, _ -> true).lines();
+    Set<String> concrete =
+        types.stream()
+            .filter(type -> !type.isEnum() && !Modifier.isAbstract(type.getModifiers()))
+            .map(Class::getName)
+            .collect(Collectors.toSet());
     return lines.stream()
         .filter(line -> !line.startsWith("implement ") && !line.startsWith("open "))
+        .filter(line -> !(line.startsWith("case ") && concrete.contains(typeOf(line))))
         .filter(line -> !current.contains(line))
         .sorted()
         .toList();

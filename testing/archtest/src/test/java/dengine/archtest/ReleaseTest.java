@@ -47,6 +47,14 @@ class ReleaseTest {
     <T extends Brush> void store(T brush);
   }
 
+  public static class Canvas {}
+
+  public static sealed class Frame {}
+
+  public static final class GoldFrame extends Frame {}
+
+  public abstract static class Easel {}
+
   private static final List<Class<?>> TYPES = List.of(Color.class, Shape.class, Painter.class);
   private static final String GREEN = "case " + Color.class.getName() + " GREEN";
 
@@ -93,6 +101,20 @@ class ReleaseTest {
   }
 
   @Test
+  void aTypeThatBecomesSealedFinalOrAbstractIsReported() {
+    assertThat(removedWhen(Canvas.class, Frame.class)).containsExactly("extend", "instantiate");
+    assertThat(removedWhen(Canvas.class, GoldFrame.class)).containsExactly("extend");
+    assertThat(removedWhen(Canvas.class, Easel.class)).containsExactly("instantiate");
+    assertThat(removedWhen(Painter.class, Shape.class)).contains("extend");
+  }
+
+  @Test
+  void onlyAConcreteClassMayBeUnsealed() {
+    assertThat(removedWhen(Frame.class, Canvas.class)).isEmpty();
+    assertThat(removedWhen(Shape.class, Painter.class)).containsOnly("case");
+  }
+
+  @Test
   void anInternalTypeIsReportedUnlessItWasReleased() {
     List<Class<?>> types = List.of(Brush.class, Brush.Hair.class, Studio.class);
     recorded.add("type " + Brush.class.getName() + " interface");
@@ -135,5 +157,15 @@ class ReleaseTest {
 
     assertThat(new Release(Set.of(type, dip)).removedFrom(List.of(Brush.class)))
         .containsExactly(dip);
+  }
+
+  /// The kinds of lines that are reported if a released type gets the declaration of another.
+  private static List<String> removedWhen(Class<?> released, Class<?> current) {
+    Set<String> lines = new TreeSet<>();
+    for (String line : Release.of(List.of(released)).lines()) {
+      lines.add(line.replace(released.getName(), current.getName()));
+    }
+    List<String> removed = new Release(lines).removedFrom(List.of(current));
+    return removed.stream().map(line -> line.split(" ", 2)[0]).toList();
   }
 }

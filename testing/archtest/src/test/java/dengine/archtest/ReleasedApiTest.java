@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 /// the current API to `target/api.txt`; CONTRIBUTING.md says how a release records it.
 class ReleasedApiTest {
   static final List<String> RELEASES =
-      List.of("07d5394", "b30602f", "bcf206e", "a8c6bd4", "0b1b569");
+      List.of("07d5394", "b30602f", "bcf206e", "a8c6bd4", "0b1b569", "e555b29");
 
   private static final Pattern PACKAGE = Pattern.compile("`(dengine\\.[a-z.]+)`");
   private static final Release EVER_RELEASED = Release.union(RELEASES);
@@ -51,7 +51,9 @@ class ReleasedApiTest {
     Release release = Release.of(commit);
 
     assertThat(release.lines()).hasSizeGreaterThan(1000);
-    assertThat(release.removedFrom(TYPES)).as("removed API; deprecate it instead").isEmpty();
+    assertThat(release.removedFrom(TYPES))
+        .as("API that was removed, or made sealed, final or abstract; deprecate it instead")
+        .isEmpty();
   }
 
   @ParameterizedTest
