@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 /// A service with tables discards the changes that the command has made. With plain fields, throw
 /// it before you change the state, because nothing is rolled back.
 ///
-/// Later releases may add subclasses.
-public sealed class CommandRejectedException extends RuntimeException permits UniqueIndexException {
+/// If a service throws a subclass of its own, the caller still gets this class, so tell rejections
+/// apart by their [#code]. Later releases may add subclasses.
+public class CommandRejectedException extends RuntimeException {
   /// The code with which a table rejects the update of a missing row. The details are `table` and
   /// `key`.
   public static final String NO_ROW = "no_row";
