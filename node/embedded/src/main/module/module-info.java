@@ -2,7 +2,10 @@
 ///
 /// gRPC's jars have no module descriptors, so the named modules that they depend on are required
 /// here. Java would not resolve them otherwise.
-module dengine.embedded {
+///
+/// It is open, because the JSON codec copies its records and exceptions, and because the test kit
+/// uses its internal packages from the class path.
+open module dengine.embedded {
   requires static micrometer.core;
   requires static micrometer.registry.prometheus;
   requires transitive dengine.api;
@@ -27,6 +30,8 @@ module dengine.embedded {
   requires io.netty.handler.proxy;
   requires io.netty.transport;
   requires java.management;
+  requires java.naming;
+  requires jdk.unsupported;
   requires org.tomlj;
 
   exports dengine.embedded;

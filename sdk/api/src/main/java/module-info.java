@@ -1,6 +1,8 @@
 /// The API that applications use: clients, events, errors, options. Needs only the JDK.
+///
+/// It is open, so that a node can copy the fields of its exceptions to a caller on another node.
 @org.jspecify.annotations.NullMarked
-module dengine.api {
+open module dengine.api {
   requires static org.jetbrains.annotations;
   requires static org.jspecify;
 

@@ -19,6 +19,8 @@ module dengine.client {
   requires io.netty.common;
   requires io.netty.handler.proxy;
   requires io.netty.transport;
+  requires java.naming;
+  requires jdk.unsupported;
 
   exports dengine.client;
 }

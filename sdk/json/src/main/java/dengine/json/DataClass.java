@@ -44,13 +44,15 @@ final class DataClass {
       Class<?>[] parameters = candidate.getParameterTypes();
       if (Arrays.equals(parameters, types)) {
         exact = candidate;
-      } else if (takesMasks(parameters) && candidate.trySetAccessible()) {
+      } else if (takesMasks(parameters) && ModuleAccess.tryOpen(candidate)) {
         extended = candidate;
       }
     }
     singleton = isObject(type) ? instanceOf(type) : null;
     if (singleton == null
-        && (exact == null || hasComponent(type, types.length + 1) || !exact.trySetAccessible())) {
+        && (exact == null
+            || hasComponent(type, types.length + 1)
+            || !ModuleAccess.tryOpen(exact))) {
       throw new IllegalArgumentException(
           type.getName() + " needs a public constructor that takes exactly its stored properties");
     }
@@ -87,7 +89,7 @@ final class DataClass {
   private static Object instanceOf(Class<?> type) {
     try {
       Field instance = type.getDeclaredField("INSTANCE");
-      boolean unused = instance.trySetAccessible();
+      boolean unused = ModuleAccess.tryOpen(instance);
       return Objects.requireNonNull(instance.get(null));
     } catch (ReflectiveOperationException inaccessible) {
       throw new IllegalArgumentException(type.getName() + " must be public", inaccessible);

@@ -3,10 +3,13 @@ package dengine.json;
 import dengine.json.ConstructorCode.ClassName;
 import dengine.json.ConstructorCode.Instruction;
 import dengine.json.ConstructorCode.Member;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -159,7 +162,7 @@ record Expressions(Class<?> type, boolean callsMethods) {
     if (opcode == ConstructorCode.GETSTATIC) {
       Field constant = owner.getDeclaredField(member.name());
       return Modifier.isFinal(constant.getModifiers())
-          && constant.trySetAccessible()
+          && ModuleAccess.tryOpen(constant)
           && shared.add(constant.get(null))
           && stack.add(constant.get(null));
     }
@@ -172,7 +175,7 @@ record Expressions(Class<?> type, boolean callsMethods) {
     }
     if (member.name().equals("<init>")) {
       Constructor<?> constructor = owner.getDeclaredConstructor(parameters);
-      return constructor.trySetAccessible() && stack.add(constructor.newInstance(arguments));
+      return ModuleAccess.tryOpen(constructor) && stack.add(constructor.newInstance(arguments));
     }
     String name = member.owner() + "." + member.name();
     if (name.startsWith("kotlin/jvm/internal/Intrinsics.checkNotNull")) {
@@ -185,10 +188,28 @@ record Expressions(Class<?> type, boolean callsMethods) {
       return false;
     }
     Method method = method(owner, member.name(), parameters);
-    // Kotlin declares emptyList and its like in superclasses that are not public.
-    return method.getReturnType() != void.class
-        && method.trySetAccessible()
-        && stack.add(method.invoke(receiver, arguments));
+    if (method.getReturnType() == void.class) {
+      return false;
+    }
+    return ModuleAccess.tryOpen(method)
+        ? stack.add(method.invoke(receiver, arguments))
+        : receiver == null && stack.add(callInherited(owner, method, arguments));
+  }
+
+  /// Kotlin declares `emptyList` and its like in superclasses that are not public. On the module
+  /// path, they can be called only through their public subclass.
+  private static @Nullable Object callInherited(
+      Class<?> owner, Method method, @Nullable Object[] arguments)
+      throws ReflectiveOperationException {
+    MethodType signature =
+        MethodType.methodType(method.getReturnType(), method.getParameterTypes());
+    MethodHandle handle =
+        MethodHandles.publicLookup().findStatic(owner, method.getName(), signature);
+    try {
+      return handle.asFixedArity().invokeWithArguments(arguments);
+    } catch (Throwable failure) {
+      throw new InvocationTargetException(failure);
+    }
   }
 
   /// A restore must not advance a static counter, for example.

@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// Gets and sets the fields of one class, whose package may be open to Gson only.
+/// Gets and sets the fields of one class.
 ///
 /// Unless a [RecordAccess] is possible, Gson's reflective adapter does the work. No JSON is
 /// involved: the adapter of every field passes the value itself to a [Sink], or takes it from a

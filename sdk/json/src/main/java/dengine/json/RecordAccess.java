@@ -26,7 +26,7 @@ final class RecordAccess {
             .toArray();
   }
 
-  /// Null if the type is not a record with exactly these fields, or is open only to Gson.
+  /// Null if the type is not a record with exactly these fields, or is not accessible.
   static @Nullable RecordAccess of(Class<?> type, List<Field> fields) {
     if (!type.isRecord()) {
       return null;
@@ -41,8 +41,8 @@ final class RecordAccess {
           type.getDeclaredConstructor(
               Stream.of(accessors).map(Method::getReturnType).toArray(Class<?>[]::new));
       return names.equals(fields.stream().map(Field::getName).toList())
-              && constructor.trySetAccessible()
-              && Stream.of(accessors).allMatch(Method::trySetAccessible)
+              && ModuleAccess.tryOpen(constructor)
+              && Stream.of(accessors).allMatch(ModuleAccess::tryOpen)
           ? new RecordAccess(accessors, constructor)
           : null;
     } catch (NoSuchMethodException stripped) {

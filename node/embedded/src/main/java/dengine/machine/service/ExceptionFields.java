@@ -1,9 +1,9 @@
 package dengine.machine.service;
 
 import dengine.json.Json;
+import dengine.json.ModuleAccess;
 import java.io.IOException;
 import java.io.Serializable;
-import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -99,7 +99,7 @@ final class ExceptionFields {
         .forEach(
             (name, field) -> {
               try {
-                field.setAccessible(true);
+                boolean unused = ModuleAccess.tryOpen(field);
                 Object value = field.get(thrown);
                 if (value != null) {
                   values.put(name, encode(field, value));
@@ -131,7 +131,7 @@ final class ExceptionFields {
     }
     try {
       return (String)
-          MethodHandles.privateLookupIn(first, MethodHandles.lookup())
+          ModuleAccess.lookupIn(first)
               .findSpecial(
                   first.getSuperclass(), "getMessage", MethodType.methodType(String.class), first)
               .invoke(thrown);
@@ -148,21 +148,14 @@ final class ExceptionFields {
   static Throwable create(
       Class<? extends Throwable> type, @Nullable String message, Map<String, byte[]> values)
       throws ReflectiveOperationException {
-    Class<?> factory = Class.forName("sun.reflect.ReflectionFactory");
-    var constructor =
-        (Constructor<?>)
-            factory
-                .getMethod("newConstructorForSerialization", Class.class, Constructor.class)
-                .invoke(
-                    factory.getMethod("getReflectionFactory").invoke(null),
-                    type,
-                    Throwable.class.getConstructor(String.class));
+    Constructor<?> constructor =
+        ModuleAccess.serialConstructor(type, Throwable.class.getConstructor(String.class));
     Throwable copy = type.cast(constructor.newInstance(message));
     for (Map.Entry<String, Field> entry : of(type).entrySet()) {
       byte[] json = values.get(entry.getKey());
       Field field = entry.getValue();
       try {
-        if (json != null && field.trySetAccessible()) {
+        if (json != null && ModuleAccess.tryOpen(field)) {
           Object value = formatOf(field).decodeResponse(json);
           field.set(
               copy,

@@ -1,5 +1,6 @@
 package dengine.machine.typed;
 
+import dengine.json.ModuleAccess;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -32,7 +33,7 @@ public record FieldOutline(Map<String, String> fields, Set<String> linked, Set<S
       for (Field field : type.getDeclaredFields()) {
         if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
             && !field.isSynthetic()
-            && field.trySetAccessible()) {
+            && ModuleAccess.tryOpen(field)) {
           outline.add(type.getSimpleName() + "." + field.getName(), read(field, state));
         }
       }

@@ -1,6 +1,7 @@
 package dengine.machine.typed;
 
 import dengine.engine.spi.StateMachine.View;
+import dengine.json.ModuleAccess;
 import dengine.machine.SimpleStateMachine;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -160,7 +161,7 @@ final class MachineSnapshots {
               .allMatch(field -> Modifier.isStatic(field.getModifiers()))) {
         throw new InstantiationException("a singleton");
       }
-      boolean unused = constructor.trySetAccessible();
+      boolean unused = ModuleAccess.tryOpen(constructor);
       return (SimpleStateMachine<?, ?>) constructor.newInstance();
     } catch (ReflectiveOperationException impossible) {
       boolean unused = cannotTell("cannot be created", false);

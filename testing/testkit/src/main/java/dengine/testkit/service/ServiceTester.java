@@ -57,18 +57,12 @@ public final class ServiceTester<S, E> {
   /// Starts a service with empty tables, at midnight UTC on 1 January 2030.
   ///
   /// @throws IllegalArgumentException if the service has plain fields, or an unsupported type
-  /// @throws IllegalStateException if the engine is on the module path
   public static <S, E> ServiceTester<S, E> of(Service<S, E> service) {
     return of(service, DEFAULT_START);
   }
 
   /// Like [#of(Service)], at another time of day. It must not be before 1970.
   public static <S, E> ServiceTester<S, E> of(Service<S, E> service, Instant start) {
-    if (!Service.class.getModule().isExported("dengine.tables", ServiceTester.class.getModule())) {
-      throw new IllegalStateException(
-          "ServiceTester uses internal packages. Run the test on the class path (in Surefire:"
-              + " <useModulePath>false</useModulePath>)");
-    }
     if (!service.isTransactional()) {
       throw new IllegalArgumentException(
           "the service \"%s\" has plain fields; test it with @DengineCluster or ClusterSimulation"

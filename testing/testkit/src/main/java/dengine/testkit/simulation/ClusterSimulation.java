@@ -268,11 +268,8 @@ public final class ClusterSimulation<M extends StateMachine> {
   ///
   /// @param machines returns a new, empty machine each time
   /// @param commands generates a command, and takes all randomness from its argument
-  /// @throws IllegalStateException if the engine is on the module path and the test lacks the
-  ///     `--add-exports` options that the message lists
   public static <M extends SimpleStateMachine<C, ?>, C> Typed<M> of(
       Supplier<M> machines, Function<RandomGenerator, ? extends C> commands) {
-    SubmittedCommands.requireAccess();
     return new Typed<>(machines, commands);
   }
 
@@ -280,7 +277,6 @@ public final class ClusterSimulation<M extends StateMachine> {
   /// reference, so that other JVMs can create the machine.
   public static <M extends SimpleStateMachine<C, ?>, C> Typed<M> of(
       Factory<M> machines, Function<RandomGenerator, ? extends C> commands) {
-    SubmittedCommands.requireAccess();
     return new Typed<>(machines, commands);
   }
 
@@ -297,11 +293,9 @@ public final class ClusterSimulation<M extends StateMachine> {
   ///     method without parameters, in the class of its state or in the test
   /// @param commands generates a command, and takes all randomness from its argument
   /// @throws IllegalArgumentException if a type of the service is not supported
-  /// @throws IllegalStateException if the engine is on the module path
   public static <S> Typed<S> of(
       Service<S, ?> service,
       Function<RandomGenerator, ? extends dengine.api.service.Command<?>> commands) {
-    SubmittedCommands.requireServiceAccess();
     return new Typed<>(service, commands);
   }
 

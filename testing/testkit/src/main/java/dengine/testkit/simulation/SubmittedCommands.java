@@ -5,7 +5,6 @@ import dengine.engine.Node;
 import dengine.engine.NodeException;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
-import dengine.machine.SimpleStateMachine;
 import dengine.machine.session.DeduplicatingMachine;
 import dengine.machine.session.Submitter;
 import dengine.testkit.simulation.machine.SimulatedCluster;
@@ -74,35 +73,6 @@ final class SubmittedCommands {
         cluster.random().nextBoolean()
             ? 1 + cluster.random().nextInt(3)
             : DeduplicatingMachine.MAX_SESSIONS;
-  }
-
-  /// A modular application has the engine on the module path and the test kit on the class path.
-  ///
-  /// @throws IllegalStateException if the engine's module hides the classes that are used here
-  static void requireAccess() {
-    Module engine = SimpleStateMachine.class.getModule();
-    Module kit = SubmittedCommands.class.getModule();
-    if (!engine.isExported("dengine.machine.session", kit)
-        || !engine.isExported("dengine.machine.typed", kit)) {
-      throw new IllegalStateException(
-          ("the simulation of a SimpleStateMachine uses internal packages of %1$s. Run the test on"
-                  + " the class path (in Surefire: <useModulePath>false</useModulePath>), or with"
-                  + " --add-exports %1$s/dengine.machine.session=ALL-UNNAMED"
-                  + " --add-exports %1$s/dengine.machine.typed=ALL-UNNAMED")
-              .formatted(engine.getName()));
-    }
-  }
-
-  /// Like [#requireAccess], for a service.
-  static void requireServiceAccess() {
-    Module engine = SimpleStateMachine.class.getModule();
-    if (!engine.isExported("dengine.machine.service", SubmittedCommands.class.getModule())) {
-      throw new IllegalStateException(
-          ("the simulation of a Service uses internal packages of %s. Run the test on the class"
-                  + " path (in Surefire: <useModulePath>false</useModulePath>)")
-              .formatted(engine.getName()));
-    }
-    requireAccess();
   }
 
   /// Prepares the state machine as a replica does.
