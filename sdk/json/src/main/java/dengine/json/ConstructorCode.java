@@ -45,7 +45,9 @@ final class ConstructorCode {
   static final int INVOKESTATIC = 0xb8;
   static final int INVOKEINTERFACE = 0xb9;
   static final int ANEWARRAY = 0xbd;
+  private static final int ILOAD = 0x15;
   private static final int ALOAD_0 = 0x2a;
+  private static final int ALOAD_3 = 0x2d;
   private static final int IAND = 0x7e;
   private static final int IINC = 0x84;
   private static final int IFEQ = 0x99;
@@ -83,7 +85,7 @@ final class ConstructorCode {
   }
 
   /// The expression that every constructor leaves in a field, which may be inherited; otherwise
-  /// [#UNKNOWN]. The methods that a constructor calls are not read.
+  /// [#UNKNOWN]. It is empty if none assigns the field. The methods that they call are not read.
   ///
   /// @throws IOException if a class file is not available, or not supported
   static List<Instruction> assignedTo(Class<?> type, Field field) throws IOException {
@@ -93,7 +95,13 @@ final class ConstructorCode {
     if (values.equals(Set.of(UNTOUCHED)) && type != field.getDeclaringClass()) {
       return assignedTo(Objects.requireNonNull(type.getSuperclass()), field);
     }
-    return values.size() == 1 && !values.contains(UNTOUCHED) ? values.iterator().next() : UNKNOWN;
+    return values.size() == 1 ? values.iterator().next() : UNKNOWN;
+  }
+
+  /// Whether a result of [#assignedTo] may depend on the arguments of a constructor.
+  static boolean mayUseArguments(List<Instruction> code) {
+    return code.equals(UNKNOWN)
+        || code.stream().anyMatch(it -> it.opcode >= ILOAD && it.opcode <= ALOAD_3);
   }
 
   /// The statements `if ((mask & bit) != 0) ...` of one constructor, with which Kotlin assigns

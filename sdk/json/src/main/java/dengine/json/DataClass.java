@@ -111,6 +111,17 @@ final class DataClass {
         .anyMatch(method -> method.getName().matches("component" + number + "([-$].*)?"));
   }
 
+  /// The number of bit masks in a constructor that assigns default arguments; 0 for any other.
+  static int masksOf(Constructor<?> constructor) {
+    Class<?>[] parameters = constructor.getParameterTypes();
+    int last = parameters.length - 1;
+    return last >= 2
+            && parameters[last].getName().equals(MARKER)
+            && parameters[last - 1] == int.class
+        ? (last + Integer.SIZE) / (Integer.SIZE + 1)
+        : 0;
+  }
+
   private boolean takesMasks(Class<?>[] parameters) {
     return parameters.length == types.length + masks() + 1
         && parameters[parameters.length - 1].getName().equals(MARKER)

@@ -17,6 +17,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,8 @@ record Expressions(Class<?> type, boolean callsMethods) {
   private static final List<Object> CONSTANTS =
       List.of(-1, 0, 1, 2, 3, 4, 5, 0L, 1L, 0f, 1f, 2f, 0d, 1d);
 
+  private static final int MAX_TICK_MILLIS = 20;
+
   private static final int ICONST_M1 = 0x02;
   private static final int IASTORE = 0x4f;
   private static final int SASTORE = 0x56;
@@ -52,6 +56,24 @@ record Expressions(Class<?> type, boolean callsMethods) {
   private static final int NEW = 0xbb;
   private static final int NEWARRAY = 0xbc;
   private static final int CHECKCAST = 0xc0;
+
+  /// Whether an expression calls a method that reads the clock, chance or the environment.
+  static boolean differsBetweenNodes(List<Instruction> code) {
+    return code.stream()
+        .anyMatch(
+            it ->
+                it.operand() instanceof Member member
+                    && member.descriptor().startsWith("(")
+                    && LOCAL.matcher(member.owner() + "." + member.name()).matches());
+  }
+
+  /// A method that reads the clock would give the same value twice within a millisecond.
+  static void awaitClockTick() {
+    long start = System.currentTimeMillis();
+    for (int i = 0; i < MAX_TICK_MILLIS && System.currentTimeMillis() == start; i++) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+    }
+  }
 
   /// The value of an expression; [Members.Mark#ABSENT] if it is not known.
   @Nullable Object evaluate(List<Instruction> code, Class<?> target) {

@@ -186,6 +186,7 @@ final class ObjectShape implements Shape {
   public Object read(JsonInput in) throws IOException {
     Map<String, String> unknown = in.reportsUnknown() ? new LinkedHashMap<>() : null;
     Set<String> copies = singleton != null || hasRefills ? new HashSet<>() : null;
+    long start = in.length();
     @Nullable Object[] values = readFields(in, unknown, copies);
     for (int i = 0; isRecord && i < values.length; i++) {
       if (values[i] == Members.Mark.ABSENT
@@ -197,7 +198,7 @@ final class ObjectShape implements Shape {
       return ReadBack.DROPPED;
     }
     if (skipped != null) {
-      skipped.complete(members, values, in);
+      skipped.complete(new StoredObject(members, values, in.length() - start), in);
     }
     if (singleton != null && singleton.has(values) && copies != null && copies.isEmpty()) {
       return singleton.instance();

@@ -3,28 +3,29 @@ package dengine.json;
 import dengine.json.ConstructorCode.Instruction;
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /// Supplies the fields that a snapshot lacks, for a class without a constructor that has no
 /// parameters. Such an object is restored without running its initializers, so a field that a later
 /// release has added would be null here, but not on a node that creates the object from the log.
 ///
-/// The constructors cannot be run, because their arguments are unknown. This class evaluates only
-/// the field's own initializer, if that uses neither them nor the object, and gives the same value
-/// twice. Thread-safe.
+/// The values come from a constructor that takes stored values; see [ConstructedValues]. Failing
+/// that, this class evaluates the field's own initializer, if that uses neither the arguments nor
+/// the object, and gives the same value twice. Thread-safe.
 final class SkippedInitializers {
-  private static final int MAX_TICK_MILLIS = 20;
 
   private final Class<?> type;
   private final List<Field> fields;
   private final Members access;
   private final @Nullable DataClass withDefaults;
   private final Map<Field, List<Instruction>> initializers = new ConcurrentHashMap<>();
+
+  /// Created on first use, because most snapshots lack no field.
+  private volatile @Nullable ConstructedValues constructed;
 
   SkippedInitializers(Class<?> type, List<Field> fields, Members access) {
     this.type = type;
@@ -34,21 +35,41 @@ final class SkippedInitializers {
   }
 
   /// Replaces the absent values that are known, and reports the others.
-  void complete(List<ObjectShape.Member> members, @Nullable Object[] values, JsonInput in)
-      throws JsonException {
-    @Nullable Object[] defaults = null;
+  void complete(StoredObject stored, JsonInput in) throws JsonException {
+    @Nullable Object[] values = stored.values();
+    if (isIncomplete(values)) {
+      fill(values, defaultArguments(values));
+    }
+    if (isIncomplete(values)) {
+      fill(values, constructed().of(stored));
+    }
     for (int i = 0; i < values.length; i++) {
-      if (values[i] == Members.Mark.ABSENT) {
-        defaults = defaults == null ? defaultArguments(values) : defaults;
-        values[i] =
-            defaults[i] == Members.Mark.ABSENT
-                ? initialValue(fields.get(i), members.get(i))
-                : defaults[i];
+      if (!stored.has(i)) {
+        values[i] = initialValue(fields.get(i), stored.members().get(i));
       }
-      if (values[i] == Members.Mark.ABSENT) {
-        in.leftEmpty.accept(members.get(i).location());
+      if (!stored.has(i)) {
+        in.leftEmpty.accept(stored.members().get(i).location());
       }
     }
+  }
+
+  private static boolean isIncomplete(@Nullable Object[] values) {
+    return Arrays.asList(values).contains(Members.Mark.ABSENT);
+  }
+
+  private static void fill(@Nullable Object[] values, @Nullable Object[] initial) {
+    for (int i = 0; i < values.length; i++) {
+      values[i] = values[i] == Members.Mark.ABSENT ? initial[i] : values[i];
+    }
+  }
+
+  private ConstructedValues constructed() {
+    ConstructedValues known = constructed;
+    if (known == null) {
+      known = new ConstructedValues(type, fields, access);
+      constructed = known;
+    }
+    return known;
   }
 
   /// The properties of a Kotlin data class are the arguments of its constructor, so that can run.
@@ -79,19 +100,11 @@ final class SkippedInitializers {
       if (first == Members.Mark.ABSENT) {
         return ConstructorCode.UNKNOWN;
       }
-      awaitClockTick();
+      Expressions.awaitClockTick();
       boolean repeats = digest(member, first) == digest(member, evaluate(code, field, true));
       return repeats ? code : ConstructorCode.UNKNOWN;
     } catch (IOException | RuntimeException unreadable) {
       return ConstructorCode.UNKNOWN;
-    }
-  }
-
-  /// A method that reads the clock would give the same value twice within a millisecond.
-  private static void awaitClockTick() {
-    long start = System.currentTimeMillis();
-    for (int i = 0; i < MAX_TICK_MILLIS && System.currentTimeMillis() == start; i++) {
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
     }
   }
 

@@ -80,8 +80,8 @@ final class StoredStatesTest {
       }
     }
 
-    Account(String owner) {
-      this(new Open(owner, false));
+    Account(String owner, boolean isGold) {
+      this(new Open(owner, isGold));
     }
 
     Account(Account other) {
@@ -113,7 +113,7 @@ final class StoredStatesTest {
   }
 
   @Test
-  void anyOtherNewFieldIsEmptyAndNoConstructorRuns() throws IOException {
+  void anyOtherNewFieldIsEmptyIfNoConstructorMatchesTheStoredValues() throws IOException {
     int created = Account.CREATED.get();
 
     Account ada = read(Bank::new, BANK).accounts.get(0);
@@ -140,8 +140,8 @@ final class StoredStatesTest {
     long createdAt = System.currentTimeMillis();
     long updatedAt = timestamp();
 
-    Plan(String name) {
-      this.name = name;
+    Plan(Open open) {
+      this.name = open.owner();
     }
 
     private static long timestamp() {
@@ -204,8 +204,8 @@ final class StoredStatesTest {
       afterSwitches = 4;
     }
 
-    Offer(String name) {
-      this(name, DayOfWeek.MONDAY);
+    Offer(Open open) {
+      this(open.owner(), DayOfWeek.MONDAY);
       ifDelegating += 30;
     }
   }
@@ -241,8 +241,8 @@ final class StoredStatesTest {
     final List<String> notes = new ArrayList<>();
     int limit = 5000;
 
-    Card(String owner) {
-      this.owner = owner;
+    Card(Open open) {
+      this.owner = open.owner();
     }
 
     Card(Card other) {
