@@ -6,10 +6,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// The constant pool and the code of a class, as chapter 4 of the JVM specification describes them.
+/// The constant pool, the code and the hidden annotations of a class, as chapter 4 of the JVM
+/// specification describes them.
 final class ClassFile {
   /// An entry of the constant pool that refers to one or two others.
   record Link(int tag, int first, int second) {}
@@ -22,6 +25,9 @@ final class ClassFile {
   final ByteBuffer bytes;
   final @Nullable Object[] pool;
   final List<Code> methods = new ArrayList<>();
+
+  /// The fields with a `@Nullable` that reflection does not show, such as the one Kotlin adds.
+  final Set<String> nullableFields = new HashSet<>();
 
   /// @throws IOException if the class file is not available, or not supported
   ClassFile(Class<?> type) throws IOException {
@@ -67,16 +73,46 @@ final class ClassFile {
       String name = String.valueOf(pool[bytes.getChar()]);
       String descriptor = String.valueOf(pool[bytes.getChar()]);
       for (int attributes = bytes.getChar(); attributes > 0; attributes--) {
-        boolean isCode = "Code".equals(pool[bytes.getChar()]);
+        Object attribute = pool[bytes.getChar()];
         int length = bytes.getInt();
-        if (isCode) {
+        int end = bytes.position() + length;
+        if ("Code".equals(attribute)) {
           int start = bytes.position() + 8;
           int codeLength = bytes.getInt(start - 4);
           methods.add(
               new Code(name, descriptor, bytes.slice(start, codeLength), start + codeLength));
+        } else if ("RuntimeInvisibleAnnotations".equals(attribute) && !descriptor.startsWith("(")) {
+          for (int annotations = bytes.getChar(); annotations > 0; annotations--) {
+            if (readAnnotation().matches(".*[L/$]Nullable;")) {
+              nullableFields.add(name);
+            }
+          }
         }
-        skip(length);
+        bytes.position(end);
       }
+    }
+  }
+
+  /// Returns the descriptor of its type.
+  private String readAnnotation() {
+    String type = String.valueOf(pool[bytes.getChar()]);
+    for (int elements = bytes.getChar(); elements > 0; elements--) {
+      skip(2);
+      skipElementValue();
+    }
+    return type;
+  }
+
+  private void skipElementValue() {
+    switch (bytes.get()) {
+      case 'e' -> skip(4);
+      case '@' -> readAnnotation();
+      case '[' -> {
+        for (int values = bytes.getChar(); values > 0; values--) {
+          skipElementValue();
+        }
+      }
+      default -> skip(2);
     }
   }
 

@@ -1,5 +1,6 @@
 package dengine.json;
 
+import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -86,19 +87,29 @@ final class TypeGraphBuilder {
     }
   }
 
-  /// Kotlin's annotations are not visible at run time, but its constructors reject a null.
+  /// A Kotlin data class may have default values, and its constructor rejects a wrong null.
   private static void addOptional(ObjectShape object, Class<?> owner, Set<String> optional) {
     List<Field> fields = Shapes.storedFields(owner);
+    Set<String> hidden = nullableInClassFile(owner);
     for (int i = 0; i < fields.size(); i++) {
       Field field = fields.get(i);
       ObjectShape.Member member = object.members().get(i);
       boolean isNullable =
-          Stream.of(field.getAnnotations(), field.getAnnotatedType().getAnnotations())
-              .flatMap(Stream::of)
-              .anyMatch(it -> it.annotationType().getSimpleName().equals("Nullable"));
+          hidden.contains(field.getName())
+              || Stream.of(field.getAnnotations(), field.getAnnotatedType().getAnnotations())
+                  .flatMap(Stream::of)
+                  .anyMatch(it -> it.annotationType().getSimpleName().equals("Nullable"));
       if (isNullable || !owner.isRecord() || member.shape() instanceof OptionalShape) {
         optional.add(member.name());
       }
+    }
+  }
+
+  private static Set<String> nullableInClassFile(Class<?> owner) {
+    try {
+      return new ClassFile(owner).nullableFields;
+    } catch (IOException unavailable) {
+      return Set.of();
     }
   }
 

@@ -70,4 +70,38 @@ final class TypeGraphTest {
 
     assertThatThrownBy(() -> Json.value(UUID.class).decode(bytes)).hasMessageContaining(text);
   }
+
+  /// Like Kotlin's annotations, these are only in the class file.
+  interface Hidden {
+    @interface Nullable {}
+
+    @interface NotNullable {}
+
+    @interface Column {
+      String[] names();
+
+      Thread.State state();
+
+      Nullable nested();
+    }
+  }
+
+  record Noted(
+      @Hidden.NotNullable String item,
+      @Hidden.Column(
+              names = {"a", "b"},
+              state = Thread.State.NEW,
+              nested = @Hidden.Nullable)
+          String place,
+      @Hidden.Column(
+              names = {"a", "b"},
+              state = Thread.State.NEW,
+              nested = @Hidden.Nullable)
+          @Hidden.Nullable
+          String note) {}
+
+  @Test
+  void aNullableThatReflectionDoesNotShowMakesAComponentOptional() {
+    assertThat(Json.value(Noted.class).describe().root().optional()).containsExactly("note");
+  }
 }
