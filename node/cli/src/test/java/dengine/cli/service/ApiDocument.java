@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 record ApiDocument(JsonObject root) {
 
   static ApiDocument of(ShopNodes nodes, String parameters) {
-    String response = nodes.call(1, "openapi.json" + parameters, null);
+    String response =
+        nodes.call(1, "openapi.json?unions=true" + parameters.replace('?', '&'), null);
     return new ApiDocument(JsonParser.parseString(response.substring(4)).getAsJsonObject());
   }
 

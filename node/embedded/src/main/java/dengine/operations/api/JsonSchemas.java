@@ -27,6 +27,10 @@ final class JsonSchemas {
   private final NullRules nulls;
   private final NumberStyle numbers;
 
+  /// Whether nulls and `NaN` are described with `anyOf`. A strict validator needs that, but
+  /// generators turn each such union into a wrapper class.
+  private final boolean usesUnions;
+
   /// The named schemas so far.
   final JsonObject components = new JsonObject();
 
@@ -35,7 +39,8 @@ final class JsonSchemas {
 
   private final Set<String> taken = new HashSet<>(Set.of(OpenApi.ERROR));
 
-  JsonSchemas(NullRules nulls, NumberStyle numbers) {
+  JsonSchemas(NullRules nulls, NumberStyle numbers, boolean usesUnions) {
+    this.usesUnions = usesUnions;
     this.nulls = nulls;
     this.numbers = numbers;
   }
@@ -101,10 +106,16 @@ final class JsonSchemas {
   }
 
   /// In OpenAPI 3.0.3, `nullable` only widens the `type` next to it, and not a schema that is
-  /// referred to. If that schema were nullable itself, generators would rename its class.
-  private static JsonObject reference(String name, boolean mayBeNull) {
+  /// referred to. Generators understand it next to `allOf` nevertheless. If that schema were
+  /// nullable itself, they would rename its class.
+  private JsonObject reference(String name, boolean mayBeNull) {
     JsonObject schema = object("$ref", PREFIX + name);
-    return mayBeNull ? object("anyOf", List.of(onlyNull(), schema)) : schema;
+    if (!mayBeNull) {
+      return schema;
+    }
+    return usesUnions
+        ? object("anyOf", List.of(onlyNull(), schema))
+        : object("allOf", List.of(schema), "nullable", true);
   }
 
   private static JsonObject onlyNull() {
@@ -123,9 +134,17 @@ final class JsonSchemas {
   }
 
   private JsonObject scalar(TypeGraph.Type type, boolean mayBeNull) {
+    if (!usesUnions && type.name().equals("Void")) {
+      return object("nullable", true, "description", "Always null.");
+    }
     boolean isQuoted = numbers == NumberStyle.STRING && ResponseJson.isWide(type);
     JsonObject schema = isQuoted ? quoted(type.name()) : scalar(type.name());
     if (!Set.of("float", "Float", "double", "Double").contains(type.name())) {
+      return orNull(mayBeNull, schema);
+    }
+    if (!usesUnions) {
+      schema.addProperty(
+          "description", "If it is not finite, it is the string NaN, Infinity or -Infinity.");
       return orNull(mayBeNull, schema);
     }
     JsonObject words = object("type", "string", "enum", List.of("NaN", "Infinity", "-Infinity"));

@@ -22,10 +22,10 @@ final class OpenApi {
   private final JsonObject paths = new JsonObject();
   private final Set<String> operations = new HashSet<>();
 
-  OpenApi(ServiceTypes<?, ?> types, NumberStyle numbers) {
+  OpenApi(ServiceTypes<?, ?> types, NumberStyle numbers, boolean usesUnions) {
     this.types = types;
     this.numbers = numbers;
-    this.schemas = new JsonSchemas(types.nullRules(), numbers);
+    this.schemas = new JsonSchemas(types.nullRules(), numbers, usesUnions);
   }
 
   JsonObject document() {

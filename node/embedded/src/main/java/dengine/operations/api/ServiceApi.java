@@ -30,7 +30,7 @@ import dengine.proto.v1.QueryRequest;
 import dengine.proto.v1.SubmitRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -69,9 +69,12 @@ public final class ServiceApi {
       Optional<CallerAware> users,
       boolean certificatesDecide) {}
 
+  private record DocumentStyle(NumberStyle numbers, boolean usesUnions) {}
+
   private final Port port;
   private final ServiceTypes<?, ?> types;
   private final NullRules nulls;
+  private final Map<DocumentStyle, HttpReply> documents = new HashMap<>();
 
   /// By the name of a record, the response if it is posted to the wrong directory.
   private final Map<String, HttpReply> misplaced = new ConcurrentHashMap<>();
@@ -80,6 +83,12 @@ public final class ServiceApi {
     this.port = port;
     this.types = service.types();
     this.nulls = service.requestNulls();
+    for (NumberStyle numbers : NumberStyle.values()) {
+      for (boolean usesUnions : List.of(false, true)) {
+        String json = new OpenApi(types, numbers, usesUnions).document().toString();
+        documents.put(new DocumentStyle(numbers, usesUnions), new HttpReply(200, JSON, json));
+      }
+    }
   }
 
   /// Registers the routes of a node's services.
@@ -133,15 +142,12 @@ public final class ServiceApi {
               EventStream.keepTrying(
                   query, admit(query, pipeline -> events(pipeline, query, type))));
     }
-    Map<NumberStyle, HttpReply> documents = new EnumMap<>(NumberStyle.class);
-    for (NumberStyle style : NumberStyle.values()) {
-      documents.put(
-          style, new HttpReply(200, JSON, new OpenApi(types, style).document().toString()));
-    }
-    port.http.serve(
-        base + "openapi.json",
-        query ->
-            admit(query, unused -> Objects.requireNonNull(documents.get(NumberStyle.of(query)))));
+    port.http.serve(base + "openapi.json", query -> admit(query, unused -> document(query)));
+  }
+
+  private HttpReply document(HttpQuery query) {
+    var style = new DocumentStyle(NumberStyle.of(query), EventJson.isSet(query, "unions"));
+    return Objects.requireNonNull(documents.get(style));
   }
 
   private void registerRequests(String base, boolean areQueries) {

@@ -20,7 +20,8 @@ public record ApiClient(HttpClient http, Endpoint endpoint, ResponseChecker chec
   /// Gives the checker the OpenAPI document of a service.
   public void loadDocument(String service) throws IOException, InterruptedException {
     checker.addDocument(
-        service, send(request("/services/" + service + "/openapi.json").build()).require(200));
+        service,
+        send(request("/services/" + service + "/openapi.json?unions=true").build()).require(200));
   }
 
   /// Sends a command or a query until it gets a final response.
