@@ -141,6 +141,7 @@ final class ServiceHttpTest {
           .startsWith("400");
       assertThat(nodes.call(other, "commands/Order", TEA.replace("tea", "jam"), KEY, "b"))
           .isEqualTo("200 2");
+      assertThat(nodes.stream(other, "events?after=1", 2, "Last-Event-ID", "")).endsWith("id: 1");
       assertThat(nodes.stream(other, "events?after=0", 4, "Last-Event-ID", "1"))
           .endsWith("id: 2", "data: {\"Ordered\":{\"item\":\"jam\"}}");
 
@@ -148,7 +149,10 @@ final class ServiceHttpTest {
 
       ShopNodes.eventually(
           () -> assertThat(nodes.call(other, "queries/Count", "{}")).startsWith("503"));
-      assertThat(nodes.call(other, "events", null, "Last-Event-ID", "2")).startsWith("200 retry:");
+      assertThat(nodes.call(other, "events", null, "Last-Event-ID", "2"))
+          .startsWith("200 retry: 1000\nid: 2\nevent: error\n");
+      assertThat(nodes.call(other, "events?after=1", null, "Last-Event-ID", ""))
+          .startsWith("200 retry: 1000\nid: 1\nevent: error\n");
     }
   }
 

@@ -12,12 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Sends a service's events as server-sent events, whose ids are their numbers. Used by one thread.
 final class EventStream implements HttpReply.Rest {
   private static final String TYPE = "text/event-stream; charset=utf-8";
   private static final String RETRY = "retry: 1000";
+  private static final String LAST_EVENT_ID = "last-event-id";
+  private static final Pattern POSITION = Pattern.compile("\\d{0,18}");
   private static final Set<String> PARAMETERS =
       Set.of("after", "ids", "position", NumberStyle.PARAMETER);
 
@@ -26,6 +29,9 @@ final class EventStream implements HttpReply.Rest {
   private final Runnable onClose;
   private byte @Nullable [] first;
   private boolean ended;
+
+  /// The reader's position once it has read all pages so far.
+  private long sent;
 
   EventStream(EventPages pages, EventJson json, Runnable onClose) {
     this.pages = pages;
@@ -39,8 +45,8 @@ final class EventStream implements HttpReply.Rest {
       throw new InvalidRequestException("the only parameters are after, ids, int64 and position");
     }
     boolean sendsPosition = EventJson.isSet(query, "position");
-    String after = query.headers().getOrDefault("last-event-id", query.parameter("after"));
-    if (!after.matches("\\d{0,18}")) {
+    String after = requestedPosition(query);
+    if (!POSITION.matcher(after).matches()) {
       throw new InvalidRequestException(
           "after, Last-Event-ID: expected the number of an event, or 0");
     }
@@ -54,6 +60,7 @@ final class EventStream implements HttpReply.Rest {
                   + " state; subscribe from now on, and then query the current state")
               .formatted(end.end(), position));
     }
+    sent = position;
     first = position < end.end() ? page() : null;
     // Some clients ignore an id without data. Others take all data for an event of the service.
     String event = sendsPosition ? "\nevent: position\ndata: " + position : "";
@@ -65,9 +72,25 @@ final class EventStream implements HttpReply.Rest {
   /// election, its attempt to resume gets an empty stream, and it tries again.
   static HttpReply keepTrying(HttpQuery query, HttpReply reply) {
     boolean isTemporary = reply.status() == 429 || reply.status() == 503 || reply.status() == 504;
-    return isTemporary && query.headers().containsKey("last-event-id")
-        ? new HttpReply(200, TYPE, RETRY + "\nevent: error\ndata: " + reply.body() + "\n\n")
+    String position = requestedPosition(query);
+    return isTemporary
+            && query.headers().containsKey(LAST_EVENT_ID)
+            && POSITION.matcher(position).matches()
+        ? new HttpReply(200, TYPE, RETRY + "\n" + errorEvent(position, reply))
         : reply;
+  }
+
+  /// Some clients send an empty header until they have seen an id.
+  private static String requestedPosition(HttpQuery query) {
+    String header = query.headers().getOrDefault(LAST_EVENT_ID, "");
+    return header.isEmpty() ? query.parameter("after") : header;
+  }
+
+  /// It repeats the position, because some readers take an event without an id as a reset, and
+  /// would then resume at the end of the feed.
+  private static String errorEvent(String position, HttpReply error) {
+    String id = position.isEmpty() ? "" : "id: " + position + "\n";
+    return id + "event: error\ndata: " + error.body() + "\n\n";
   }
 
   /// Without events, it is a comment, which also finds out whether the reader has left.
@@ -85,6 +108,7 @@ final class EventStream implements HttpReply.Rest {
     }
     byte[] all = new byte[parts.stream().mapToInt(part -> part.length).sum()];
     parts.forEach(ByteBuffer.wrap(all)::put);
+    sent = position;
     return all;
   }
 
@@ -103,7 +127,7 @@ final class EventStream implements HttpReply.Rest {
       return ended ? null : page();
     } catch (DEngineException failure) {
       ended = true;
-      return utf8("event: error\ndata: " + ApiErrors.of(failure).body() + "\n\n");
+      return utf8(errorEvent(Long.toString(sent), ApiErrors.of(failure)));
     }
   }
 

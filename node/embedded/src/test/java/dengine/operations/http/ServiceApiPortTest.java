@@ -120,7 +120,7 @@ final class ServiceApiPortTest {
             .contains("\"unavailable\"", "retry-after");
         assertThat(call(port, get(EVENTS).replace("||", "|Last-Event-ID: 1||")).response())
             .startsWith("200")
-            .contains("text/event-stream", "retry: 1000");
+            .contains("text/event-stream", "retry: 1000\nid: 1\n");
         assertThat(call(port, get("/ui/members")).response()).startsWith("503");
         assertThat(call(port, get("/livez")).response()).startsWith("200");
       }
