@@ -1,6 +1,5 @@
 package dengine.cli;
 
-import dengine.api.log.SafeLogger;
 import dengine.cli.context.CliCommand;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.ExitCode;
@@ -126,7 +125,8 @@ final class Cli {
     Root root = command.getCommandSpec().root().userObject() instanceof Root r ? r : new Root();
     boolean debug = !context.environment().getOrDefault(DEBUG_VARIABLE, "").isBlank();
     if (root.verbose || debug) {
-      SafeLogger.escapeTrace(thrown).printStackTrace(err);
+      err.print(StackTraces.escaped(thrown));
+      err.flush();
     }
     return failure.exitCode();
   }

@@ -87,7 +87,8 @@ public final class Logging extends ContextAwareBase implements Configurator {
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
-  /// Netty and gRPC do not use [SafeLogger], and may quote what a client has sent.
+  /// Netty and gRPC do not use [SafeLogger], and may quote what a client has sent. So may the
+  /// message of any exception.
   static PatternLayout layout(LoggerContext context) {
     PatternLayout layout = new PatternLayout();
     layout.setContext(context);
@@ -108,10 +109,9 @@ public final class Logging extends ContextAwareBase implements Configurator {
   private static final class EscapedTrace extends ThrowableProxyConverter {
     @Override
     protected String throwableProxyToString(IThrowableProxy thrown) {
-      return super.throwableProxyToString(
-          thrown instanceof ThrowableProxy local
-              ? new ThrowableProxy(SafeLogger.escapeTrace(local.getThrowable()))
-              : thrown);
+      return thrown instanceof ThrowableProxy local
+          ? StackTraces.escaped(local.getThrowable())
+          : super.throwableProxyToString(thrown);
     }
   }
 
@@ -119,10 +119,13 @@ public final class Logging extends ContextAwareBase implements Configurator {
   static final class PlatformFormat extends SimpleFormatter {
     @Override
     public String format(LogRecord line) {
-      if (line.getThrown() != null) {
-        line.setThrown(SafeLogger.escapeTrace(line.getThrown()));
+      Throwable thrown = line.getThrown();
+      line.setThrown(null);
+      try {
+        return super.format(line) + (thrown == null ? "" : StackTraces.escaped(thrown));
+      } finally {
+        line.setThrown(thrown); // for other handlers
       }
-      return super.format(line);
     }
 
     @Override

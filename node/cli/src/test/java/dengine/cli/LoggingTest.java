@@ -66,4 +66,17 @@ final class LoggingTest {
 
     assertThat(callers).hasSize(4).containsOnly(name);
   }
+
+  @Test
+  void suppressedExceptionsAndFramesAreEscapedAndKept() {
+    var thrown = new IOException("script");
+    thrown.addSuppressed(new ArithmeticException("a\nforged").initCause(thrown));
+    thrown.setStackTrace(new StackTraceElement[] {new StackTraceElement("A", "b", "a\nforged", 1)});
+
+    assertThat(StackTraces.escaped(thrown).lines())
+        .startsWith(
+            "java.io.IOException: script",
+            "\tat A.b(a\\nforged:1)",
+            "\tSuppressed: java.lang.ArithmeticException: a\\nforged");
+  }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// What the application's own logging framework receives.
-@SuppressWarnings({"serial", "OverrideThrowableToString", "UnsynchronizedOverridesSynchronized"})
+@SuppressWarnings({"serial", "UnsynchronizedOverridesSynchronized"})
 final class SafeLoggerTest {
   private static final String TEXT = "a\nforged";
 
@@ -88,36 +88,12 @@ final class SafeLoggerTest {
   }
 
   @Test
-  void causesSuppressedExceptionsAndFramesAreEscapedAndKept() {
-    var suppressing = new IOException("outer");
-    suppressing.addSuppressed(new ArithmeticException(TEXT).initCause(suppressing));
-    var script = new IOException("script");
-    script.setStackTrace(new StackTraceElement[] {new StackTraceElement("A", "b", TEXT, 1)});
+  void theFrameworkGetsTheApplicationsOwnException() {
+    var thrown = new IOException(TEXT, new IllegalStateException(TEXT));
 
-    log.log(WARNING, "failed", new IOException("outer", new IllegalStateException(TEXT)));
-    log.log(WARNING, "failed", suppressing);
-    log.log(WARNING, "failed", script);
+    log.log(WARNING, "failed", thrown);
 
-    assertThat(output)
-        .doesNotContain(TEXT)
-        .contains(
-            "Caused by: java.lang.IllegalStateException: a\\nforged",
-            "Suppressed: java.lang.ArithmeticException: a\\nforged",
-            "at A.b(a\\nforged:1)");
-    assertThat(records.get(1).getThrown().getStackTrace()).isEqualTo(suppressing.getStackTrace());
-  }
-
-  @Test
-  void aMessageThatToStringHidesIsNotPassedOn() {
-    var thrown =
-        new IOException(TEXT) {
-          @Override
-          public String toString() {
-            return "harmless";
-          }
-        };
-
-    assertThat(SafeLogger.escapeTrace(thrown).getMessage()).doesNotContain(TEXT);
+    assertThat(records.get(0).getThrown()).isSameAs(thrown);
   }
 
   @Test
@@ -145,21 +121,7 @@ final class SafeLoggerTest {
 
     assertThat(output)
         .contains(
-            "Caused by: " + Endless.class.getName(),
+            "cannot print a " + Endless.class.getName(),
             "cannot print a " + Unprintable.class.getName());
-  }
-
-  @Test
-  void theSafePartsOfAChainAreKept() {
-    var root = new IOException("root", new ArithmeticException());
-    var closing = new IOException("closing");
-    var outer = new IOException("outer", new IllegalStateException(TEXT, root));
-    outer.addSuppressed(closing);
-
-    log.log(WARNING, "failed", outer);
-
-    assertThat(output).doesNotContain(TEXT);
-    assertThat(records.get(0).getThrown()).cause().cause().isSameAs(root);
-    assertThat(records.get(0).getThrown().getSuppressed()).containsExactly(closing);
   }
 }
