@@ -78,13 +78,20 @@ public class CommandRejectedException extends RuntimeException {
     this.details = texts;
   }
 
+  /// The message that was passed to the constructor. It is final, because a node stores it after
+  /// the handler has ended, where the application's code must not fail.
+  @Override
+  public final String getMessage() {
+    return String.valueOf(super.getMessage());
+  }
+
   /// The reason in a form for programs; empty if the service has given only a message.
-  public Optional<String> code() {
+  public final Optional<String> code() {
     return Optional.ofNullable(code);
   }
 
   /// The values that belong to the [#code], ordered by their names.
-  public Map<String, String> details() {
+  public final Map<String, String> details() {
     return details == null ? Map.of() : Collections.unmodifiableMap(details);
   }
 
