@@ -28,6 +28,11 @@
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-fixtures</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <profiles>

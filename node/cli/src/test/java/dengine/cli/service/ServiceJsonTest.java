@@ -296,27 +296,6 @@ final class ServiceJsonTest {
       }
     }
 
-    record Parcel(double weight, Float height, Job job, Thread.State state) {}
-
-    record Weigh() implements Query<Parcel> {}
-
-    @Test
-    void theDefaultDocumentHasPlainTypesForGenerators() {
-      var post =
-          Service.transactional("shop", ShopNodes.Shop.class).query(Weigh.class, (_, _) -> null);
-      try (var nodes = new ShopNodes(directory, 1, post)) {
-        assertThat(nodes.call(1, "openapi.json", null))
-            .doesNotContain("anyOf", "oneOf")
-            .contains(
-                json("'weight':{'type':'number','format':'double','description':'If it is not"),
-                json("'height':{'type':'number','nullable':true,'format':'float'"),
-                json("'job':{'allOf':[{'$ref':'#/components/schemas/Job'}],'nullable':true}"),
-                json("'state':{'allOf':[{'$ref':'#/components/schemas/State'}],'nullable':true}"));
-        assertThat(nodes.call(1, "openapi.json?unions=true", null)).contains("anyOf");
-        assertThat(nodes.call(1, "openapi.json?unions=yes", null)).startsWith("400");
-      }
-    }
-
     record Take() implements Command<Later.Job> {}
 
     record Finish(Later.Job job) implements Command<Void> {}
