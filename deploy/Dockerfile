@@ -7,7 +7,7 @@
 #   docker run --rm dengine get greeting --endpoints n1.example:9081              query a remote cluster
 #
 # The root file system may be read-only, but RocksDB loads its native library from /tmp, and jcmd needs /tmp too:
-# --read-only --tmpfs /tmp:exec
+# --read-only --volume /tmp
 
 # Debian provides sh, sed, readlink, libc and libstdc++ for the launcher and RocksDB, and bash for the probe.
 FROM debian:13-slim

@@ -17,9 +17,9 @@ x-node: &node
   stop_grace_period: 60s
   # The maximum heap size is a percentage of this limit.
   mem_limit: 1g
+  # Each node has a volume for /tmp, from which RocksDB loads its native library. A backup that is piped through
+  # `docker compose exec` is stored there while the command runs, and a tmpfs would count toward the memory limit.
   read_only: true
-  # RocksDB loads its native library from /tmp, which requires the exec option.
-  tmpfs: ["/tmp:exec,size=64m"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   healthcheck:
@@ -36,18 +36,18 @@ services:
   n1:
     <<: *node
     environment: { <<: *settings, DENGINE__CLUSTER__NODE_ID: "1" }
-    volumes: ["n1:/var/lib/dengine"]
+    volumes: ["n1:/var/lib/dengine", "/tmp"]
     # The client port and the monitoring port. They are bound to loopback because TLS and authentication are off.
     ports: ["127.0.0.1:9081:9081", "127.0.0.1:9091:9082"]
   n2:
     <<: *node
     environment: { <<: *settings, DENGINE__CLUSTER__NODE_ID: "2" }
-    volumes: ["n2:/var/lib/dengine"]
+    volumes: ["n2:/var/lib/dengine", "/tmp"]
     ports: ["127.0.0.1:9082:9081", "127.0.0.1:9092:9082"]
   n3:
     <<: *node
     environment: { <<: *settings, DENGINE__CLUSTER__NODE_ID: "3" }
-    volumes: ["n3:/var/lib/dengine"]
+    volumes: ["n3:/var/lib/dengine", "/tmp"]
     ports: ["127.0.0.1:9083:9081", "127.0.0.1:9093:9082"]
 
 volumes:

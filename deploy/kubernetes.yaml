@@ -139,8 +139,9 @@ spec:
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: tmp
-          # Each time a node is killed, it leaves a 17 MB copy of that library here until the pod is replaced.
-          emptyDir: { sizeLimit: 256Mi }
+          # There is no sizeLimit, because a backup that is piped through `kubectl exec` is stored here while the command
+          # runs, and Kubernetes evicts a pod that exceeds the limit.
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -71,6 +71,9 @@ final class ContainersTest {
           assertThat(node.members()).extracting(ClusterMember::id).containsExactly(1, 2, 3);
           String[] volume = list(service, "volumes").getFirst().toString().split(":", 2);
           volumes.add(volume[0]);
+          assertThat(list(service, "volumes").getLast())
+              .as("space for a piped backup")
+              .isEqualTo("/tmp");
           assertThat(volume[1]).isEqualTo(image.get("VOLUME"));
           List<String[]> ports =
               list(service, "ports").stream().map(port -> port.toString().split(":")).toList();
@@ -174,6 +177,9 @@ final class ContainersTest {
                 map(map(list(set, "volumeClaimTemplates").getFirst()), "metadata").get("name"),
                 "/tmp",
                 map(list(pod, "volumes").getFirst()).get("name")));
+    assertThat(map(map(list(pod, "volumes").getFirst()), "emptyDir"))
+        .as("a piped backup must not evict the pod")
+        .isEmpty();
     Map<String, Object> security = map(pod, "securityContext");
     assertThat(security.get("runAsUser") + ":" + security.get("runAsGroup"))
         .isEqualTo(image.get("USER"));
