@@ -29,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 
 /// Runs commands in this process against a store in memory, and keeps their output.
@@ -37,6 +38,9 @@ public final class Shell implements Connector {
   public final FakeStore store = new FakeStore();
   public final FakeAdmin admin = new FakeAdmin();
   public final FakeLifecycle lifecycle = new FakeLifecycle(1);
+
+  /// Completes when a command closes its connection to [#admin].
+  public final CompletableFuture<Boolean> adminClosed = new CompletableFuture<>();
 
   /// Addresses of the nodes whose states a command follows.
   public final List<String> followed = new ArrayList<>();
@@ -168,7 +172,9 @@ public final class Shell implements Connector {
       }
 
       @Override
-      public void close() {}
+      public void close() {
+        adminClosed.complete(true);
+      }
     };
   }
 

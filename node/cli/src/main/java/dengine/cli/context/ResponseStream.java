@@ -1,52 +1,52 @@
 package dengine.cli.context;
 
-import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
 import java.time.Duration;
-import java.util.Iterator;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// The responses of a streaming call that has no deadline, but must not fall silent. The time that
 /// its consumer takes does not count.
 final class ResponseStream<T> implements AutoCloseable {
-  private final Context.CancellableContext context = Context.current().withCancellation();
+  private final BlockingClientCall<?, T> call;
   private final Duration timeout;
-  private final Iterator<T> responses;
+  private final @Nullable T first;
 
-  /// Starts the call, and waits for its first response.
-  ResponseStream(Supplier<Iterator<T>> call, Duration timeout) {
+  /// Waits for the first response.
+  ResponseStream(BlockingClientCall<?, T> call, Duration timeout) {
+    this.call = call;
     this.timeout = timeout;
-    Context before = context.attach();
-    try {
-      this.responses = call.get();
-    } finally {
-      context.detach(before);
-    }
-    var _ = await();
+    this.first = next();
   }
 
   void forEach(Consumer<T> sink) {
-    while (await()) {
-      sink.accept(responses.next());
+    for (T response = first; response != null; response = next()) {
+      sink.accept(response);
     }
   }
 
-  /// gRPC reports a cancellation with a `TimeoutException` as an exceeded deadline.
-  private boolean await() {
-    CompletableFuture<Boolean> arrived = new CompletableFuture<>();
-    var _ =
-        arrived.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS).exceptionally(context::cancel);
+  /// Returns null at the end of the stream.
+  private @Nullable T next() {
     try {
-      return responses.hasNext();
-    } finally {
-      arrived.complete(true);
+      return call.read(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (StatusException failed) {
+      throw failed.getStatus().asRuntimeException(failed.getTrailers());
+    } catch (TimeoutException silent) {
+      close();
+      throw Status.DEADLINE_EXCEEDED.withCause(silent).asRuntimeException();
+    } catch (InterruptedException interrupted) {
+      close();
+      Thread.currentThread().interrupt();
+      throw Status.CANCELLED.withCause(interrupted).asRuntimeException();
     }
   }
 
   @Override
   public void close() {
-    context.close();
+    call.cancel("the command has stopped reading", null);
   }
 }

@@ -6,13 +6,14 @@ import dengine.proto.v1.InterveneResponse;
 import dengine.proto.v1.ListServicesRequest;
 import dengine.proto.v1.ServiceInfo;
 import dengine.proto.v1.ServiceToolsGrpc;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -65,8 +66,7 @@ public final class ServiceToolCalls implements AutoCloseable {
   /// other node is tried after the first one.
   ///
   /// @return false if the node runs release 0.5.0, which has no streams
-  public <T> boolean stream(
-      Function<ServiceToolsGrpc.ServiceToolsBlockingStub, Iterator<T>> call, Consumer<T> sink) {
+  public <Q, T> boolean stream(MethodDescriptor<Q, T> method, Q request, Consumer<T> sink) {
     AtomicBoolean isUnknown = new AtomicBoolean();
     ResponseStream<T> responses;
     try {
@@ -74,7 +74,13 @@ public final class ServiceToolCalls implements AutoCloseable {
           read(
               node -> {
                 try {
-                  return new ResponseStream<>(() -> call.apply(node.withDeadline(null)), timeout);
+                  return new ResponseStream<>(
+                      ClientCalls.blockingV2ServerStreamingCall(
+                          node.getChannel(),
+                          method,
+                          node.getCallOptions().withDeadline(null),
+                          request),
+                      timeout);
                 } catch (StatusRuntimeException failed) {
                   isUnknown.compareAndSet(false, isUnimplemented(failed));
                   throw failed;

@@ -6,6 +6,7 @@ import dengine.cli.context.ServiceToolCalls;
 import dengine.proto.v1.ExportRowsRequest;
 import dengine.proto.v1.ReadRowsRequest;
 import dengine.proto.v1.ServiceInfo;
+import dengine.proto.v1.ServiceToolsGrpc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -73,7 +74,7 @@ final class ExportRowsCommand extends ToolCommand {
   private Optional<String> stream(
       ServiceToolCalls tools, ExportRowsRequest request, ExportLines lines) {
     try {
-      return tools.stream(node -> node.exportRows(request), lines::accept)
+      return tools.stream(ServiceToolsGrpc.getExportRowsMethod(), request, lines::accept)
           ? Optional.empty()
           : Optional.of("the node runs release 0.5.0, which also omits removed tables");
     } catch (CommandException failed) {

@@ -17,6 +17,7 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /// Takes snapshots and saves them to a file.
@@ -213,6 +214,7 @@ final class SnapshotSaver {
 
     private long bytes;
     private long printed = System.nanoTime();
+    private final CompletableFuture<Boolean> timedOut = new CompletableFuture<>();
 
     TransferStream(OutputStream out) {
       super(out);
@@ -229,6 +231,9 @@ final class SnapshotSaver {
                 + bytes
                 + " bytes received were deleted: use a longer timeout, or none");
       }
+      if (bytes == 0 && timeout.isPresent()) {
+        disconnectAtTimeout();
+      }
       out.write(content, offset, length);
       bytes += length;
       long now = System.nanoTime();
@@ -236,6 +241,21 @@ final class SnapshotSaver {
         printed = now;
         err.println("dengine: " + (bytes >> 20) + " MiB so far");
       }
+    }
+
+    /// The download's own limit starts again with each chunk, so a node that freezes late in the
+    /// transfer would keep the command waiting beyond its timeout.
+    private void disconnectAtTimeout() {
+      var _ =
+          timedOut
+              .completeOnTimeout(true, left(timeout.orElseThrow()).toNanos(), TimeUnit.NANOSECONDS)
+              .thenRunAsync(connection::close);
+    }
+
+    @Override
+    public void close() throws IOException {
+      timedOut.cancel(false);
+      super.close();
     }
   }
 }

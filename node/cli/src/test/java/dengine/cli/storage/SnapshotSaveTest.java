@@ -7,6 +7,7 @@ import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.SnapshotFailedException;
 import dengine.cli.Shell;
+import dengine.cli.context.ExitCode;
 import dengine.embedded.EmbeddedEngine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -93,6 +95,20 @@ final class SnapshotSaveTest {
     assertThat(shell.run("snapshot", "verify", "-")).isEqualTo(74);
     assertThat(shell.err).contains("standard input").doesNotContain(temporary.toString());
     assertThat(temporary).isEmptyDirectory();
+  }
+
+  @Test
+  @Tag("medium")
+  void aTransferThatFreezesEndsAtTheTimeoutOfTheCommand() {
+    shell.admin.duringSave =
+        () -> assertThat(shell.adminClosed).succeedsWithin(Duration.ofSeconds(50));
+
+    int code =
+        shell.run("snapshot", "save", directory.resolve("frozen").toString(), "--timeout=2s");
+
+    assertThat(code).isEqualTo(ExitCode.UNAVAILABLE);
+    assertThat(shell.err).contains("not saved within --timeout");
+    assertThat(directory.resolve("frozen")).doesNotExist();
   }
 
   @Test
