@@ -33,6 +33,7 @@ public final class ProxiedCluster implements AutoCloseable {
   private final Observations observations;
   private final String password = UUID.randomUUID().toString();
   private final List<Endpoint> nodes;
+  private final List<Endpoint> monitoring;
   private final List<Endpoint> proxies;
   private final ChildProcess nginx;
   private final HaProxy haProxy;
@@ -48,9 +49,13 @@ public final class ProxiedCluster implements AutoCloseable {
     this.cluster = cluster;
     this.observations = observations;
     nodes = cluster.nodes().stream().map(node -> endpoint("node" + node, false)).toList();
+    monitoring = nodes.stream().map(node -> endpoint(node.name(), false)).toList();
     proxies = List.of(endpoint("nginx", true), endpoint("haproxy", true));
     cluster.reconfigure(
-        node -> ServiceLaunch.SETTING + manual.nodeSettings(node(node)) + setup.settings());
+        node ->
+            ServiceLaunch.SETTING
+                + manual.nodeSettings(node(node), monitoring.get(node - 1))
+                + setup.settings());
     for (int node : cluster.nodes()) {
       cluster.launchWith(
           node,
@@ -61,8 +66,11 @@ public final class ProxiedCluster implements AutoCloseable {
     }
     cluster.awaitServing(PATIENCE);
     enableAuthentication();
-    nginx = Nginx.start(manual.configuration(proxies.getFirst(), nodes), setup.directory());
-    haProxy = HaProxy.start(manual.configuration(proxies.getLast(), nodes), setup.directory());
+    nginx =
+        Nginx.start(manual.configuration(proxies.getFirst(), nodes, List.of()), setup.directory());
+    haProxy =
+        HaProxy.start(
+            manual.configuration(proxies.getLast(), nodes, monitoring), setup.directory());
   }
 
   /// The API's port on a node.
@@ -86,7 +94,7 @@ public final class ProxiedCluster implements AutoCloseable {
     cluster.nodes().forEach(cluster::start);
     for (int id : cluster.nodes()) {
       if (!probes.containsKey(id)) {
-        Endpoint node = node(id);
+        Endpoint node = monitoring.get(id - 1);
         MonitoringPort port = new MonitoringPort(node.origin().getAuthority());
         Await.await("HAProxy to use " + node.name(), PATIENCE)
             .pollInterval(Duration.ofMillis(200))

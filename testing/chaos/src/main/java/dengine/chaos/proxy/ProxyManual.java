@@ -26,14 +26,21 @@ public record ProxyManual(String markdown) {
     return block("js");
   }
 
-  String nodeSettings(Endpoint node) {
-    return replace(block("toml"), "0.0.0.0:9180", node.origin().getAuthority());
+  String nodeSettings(Endpoint api, Endpoint monitoring) {
+    String text = replace(block("toml"), "0.0.0.0:9180", api.origin().getAuthority());
+    return replace(text, "0.0.0.0:9082", monitoring.origin().getAuthority());
   }
 
   /// The configuration in the block whose language is the proxy's name.
-  String configuration(Endpoint proxy, List<Endpoint> nodes) {
+  ///
+  /// @param monitoring the ports that get the proxy's health checks; empty if it makes none
+  String configuration(Endpoint proxy, List<Endpoint> nodes, List<Endpoint> monitoring) {
     String text =
         block(proxy.name()).replaceFirst(" :?8080\\b", " " + proxy.origin().getAuthority());
+    for (Endpoint port : monitoring) {
+      String check = port.name() + ":9180 check port ";
+      text = replace(text, check + "9082", check + port.origin().getPort());
+    }
     for (Endpoint node : nodes) {
       text = replace(text, node.name() + ":9180", node.origin().getAuthority());
     }
