@@ -1,9 +1,10 @@
 # shellcheck shell=bash
-# Remembers which steps have passed, and with which inputs. .ci/run sources it, and defines `tools` and `inputs_of`.
+# Remembers which steps have passed or failed, and with which inputs. .ci/run sources it, and defines `tools` and `inputs_of`.
 #
-# A pass is an empty file, STEP/HASH. It is kept outside of the checkout, so it outlasts `mvn clean`, and counts in every
+# A result is an empty file, STEP/HASH. It is kept outside of the checkout, so it outlasts `mvn clean`, and counts in every
 # clone and on every branch that has the same inputs.
 passes=${tools:?}/passed
+failures=$tools/failed
 
 # The hash of the sources that the jars were built from, followed by the checksum of those jars.
 build_stamp=target/ci/build
@@ -21,25 +22,33 @@ list_sources() {
   return $code
 }
 
-# hash_inputs KIND SOURCES: the hash of the JDK's version, and of the lines of SOURCES that a step of this kind may read.
+# hash_inputs 'KIND PAGE...' SOURCES: the hash of the JDK's version, and of the lines of SOURCES that such a step may read.
 hash_inputs() {
   {
     cat "${jdk:?}/release"
-    awk -F '\t' -v kind="$1" '
+    awk -F '\t' -v inputs="$1" '
+      BEGIN { count = split(inputs, words, " "); kind = words[1]; for (i = 2; i <= count; i++) pages["docs/" words[i] ".md"] }
       { document = $2 ~ /\.(md|png)$/; test = $2 ~ /\/src\/test\// }
-      kind == "all" || !document && (kind == "tests" || !test)
-      kind == "tests" && $2 == "docs/api-stability.md" # dist/javadoc takes the stable packages from it
+      kind == "all" || $2 in pages || !document && (kind == "tests" || !test)
     ' <<<"$2"
   } | git hash-object --stdin
 }
 
-# The file that records a pass of this step with the sources that the run started with.
-pass_of() {
-  echo "$passes/$1/$(hash_inputs "$(inputs_of "$1")" "${sources:?}")"
+# The name under which the results of this step are recorded, with the sources that the run started with.
+result_of() {
+  echo "$1/$(hash_inputs "$(inputs_of "$1")" "${sources:?}")"
 }
 
+# Whether the latest result with these inputs is a pass.
 has_passed() {
-  [ "${CI:-}" != true ] && [ -e "$(pass_of "$1")" ]
+  local result
+  [ "${CI:-}" != true ] && result=$(result_of "$1") && [ "$passes/$result" -nt "$failures/$result" ]
+}
+
+# Whether a step has both passed and failed with these inputs. Repeating it does not change that.
+is_unreliable() {
+  local result
+  [ -d "$failures/$1" ] && result=$(result_of "$1") && [ -e "$passes/$result" ] && [ -e "$failures/$result" ]
 }
 
 # When a step last passed with any inputs, in seconds since 1970, or 0.
@@ -47,16 +56,12 @@ last_pass() {
   { echo 0 && find "$passes/$1" -type f -printf '%T@\n' 2>/dev/null; } | sort -n | tail -n 1 || true
 }
 
-# A step that runs again counts only if it passes again.
-forget_pass() {
-  rm -f "$(pass_of "$1")"
-}
-
-# Records nothing if the step's inputs were edited during the run, because the step may have seen either version.
-record_pass() {
-  if unchanged "$(inputs_of "$1")"; then
-    mkdir -p "$passes/$1"
-    touch "$(pass_of "$1")"
+# record <$passes or $failures> STEP. Records nothing if the step's inputs were edited during the run, because the step may
+# have seen either version.
+record() {
+  if unchanged "$(inputs_of "$2")"; then
+    mkdir -p "$1/$2"
+    touch "$1/$(result_of "$2")"
   fi
 }
 

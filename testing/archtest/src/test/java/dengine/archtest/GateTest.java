@@ -39,6 +39,8 @@ final class GateTest {
   private static final String CODE = "core/kv/src/main/java/Store.java";
   private static final String TEST = "core/kv/src/test/java/StoreTest.java";
   private static final String PAGE = "docs/limits.md";
+  private static final String UNRELIABLE =
+      "ci: chaos is unreliable: it has both passed and failed with the same inputs";
 
   @TempDir Path checkout;
   @TempDir Path outside;
@@ -65,7 +67,7 @@ final class GateTest {
     assertThat(stepsOf()).isEmpty();
 
     append(PAGE, "second\n");
-    assertThat(stepsOf()).containsExactly("docs", "linkage:versions");
+    assertThat(stepsOf()).containsExactly("docs");
     commit();
     assertThat(left()).isEmpty();
 
@@ -122,7 +124,38 @@ final class GateTest {
 
     assertThat(gate("chaos").run().exitCode()).isEqualTo(1);
 
-    assertThat(left()).contains("chaos");
+    assertThat(left()).contains("chaos", UNRELIABLE);
+  }
+
+  @Test
+  void aStepThatPassesWhenRepeatedIsReportedUntilItsInputsChange() throws IOException {
+    stub("chaos", "false");
+    assertThat(gate("chaos").run().lines()).doesNotContain(UNRELIABLE);
+    stub("chaos", "true");
+
+    assertThat(gate("chaos").run().lines()).contains(UNRELIABLE);
+    assertThat(left()).contains(UNRELIABLE);
+
+    append(CODE, "a fix\n");
+    assertThat(gate("chaos").run().lines()).doesNotContain(UNRELIABLE);
+  }
+
+  @Test
+  void aMissingToolDoesNotMakeAStepUnreliable() throws IOException {
+    stub("chaos", "skip 'no root'");
+    assertThat(gate("chaos").run().exitCode()).isEqualTo(1);
+    stub("chaos", "true");
+
+    assertThat(gate("chaos").run().requireSuccess().lines()).doesNotContain(UNRELIABLE);
+  }
+
+  @Test
+  void aPageResetsOnlyTheStepsThatReadIt() throws IOException {
+    stepsOf("proxies", "runbooks", "image");
+
+    append("docs/erasing.md", "edited\n");
+
+    assertThat(left("--release")).contains("runbooks").doesNotContain("proxies", "image");
   }
 
   @Test
