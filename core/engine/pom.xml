@@ -22,6 +22,11 @@
   </properties>
 
   <dependencies>
+    <!-- Only for its locks. -->
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-api</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.dengine</groupId>
       <artifactId>dengine-raft</artifactId>

@@ -5,6 +5,7 @@
 module dengine.engine {
   requires static org.jetbrains.annotations;
   requires static transitive org.jspecify;
+  requires dengine.api;
   requires transitive dengine.raft;
 
   exports dengine.engine;
@@ -12,7 +13,6 @@ module dengine.engine {
   exports dengine.engine.file;
   exports dengine.engine.identity;
   exports dengine.engine.latency;
-  exports dengine.engine.lock;
   exports dengine.engine.logging to
       dengine.storage;
   exports dengine.engine.memory;

@@ -3,6 +3,7 @@
 module dengine.storage {
   requires static org.jetbrains.annotations;
   requires static org.jspecify;
+  requires dengine.api;
   requires transitive dengine.engine;
 
   exports dengine.storage;

@@ -9,6 +9,7 @@ open module dengine.api {
   exports dengine.api;
   exports dengine.api.expiry;
   exports dengine.api.idempotency;
+  exports dengine.api.lock;
   exports dengine.api.log;
   exports dengine.api.scope;
   exports dengine.api.service;

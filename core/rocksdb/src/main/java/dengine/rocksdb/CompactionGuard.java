@@ -1,5 +1,6 @@
 package dengine.rocksdb;
 
+import dengine.api.lock.BargingLock;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDBException;
@@ -19,6 +20,7 @@ final class CompactionGuard {
 
   private static final int UNLIMITED_FILES = 1 << 20;
 
+  private final BargingLock lock = new BargingLock();
   private final Database database;
   private long backgroundErrors;
   private int blockedChecks;
@@ -28,21 +30,31 @@ final class CompactionGuard {
   }
 
   /// The caller must hold the database.
-  synchronized void check() {
-    database.limitCompactions();
-    // RocksDB counts each attempt without space as an error.
-    long errors = database.property(Family.METADATA, "rocksdb.background-errors");
-    boolean wasBlocked = isBlocked();
-    blockedChecks = errors > backgroundErrors ? BLOCKED_CHECKS : Math.max(0, blockedChecks - 1);
-    backgroundErrors = errors;
-    if (wasBlocked != isBlocked()) {
-      setMaxNewFiles(wasBlocked ? DatabaseOptions.MAX_NEW_FILES : UNLIMITED_FILES);
+  void check() {
+    lock.lock();
+    try {
+      database.limitCompactions();
+      // RocksDB counts each attempt without space as an error.
+      long errors = database.property(Family.METADATA, "rocksdb.background-errors");
+      boolean wasBlocked = isBlocked();
+      blockedChecks = errors > backgroundErrors ? BLOCKED_CHECKS : Math.max(0, blockedChecks - 1);
+      backgroundErrors = errors;
+      if (wasBlocked != isBlocked()) {
+        setMaxNewFiles(wasBlocked ? DatabaseOptions.MAX_NEW_FILES : UNLIMITED_FILES);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /// Whether a compaction has recently had no space.
-  synchronized boolean isBlocked() {
-    return blockedChecks > 0;
+  boolean isBlocked() {
+    lock.lock();
+    try {
+      return blockedChecks > 0;
+    } finally {
+      lock.unlock();
+    }
   }
 
   private void setMaxNewFiles(int files) {

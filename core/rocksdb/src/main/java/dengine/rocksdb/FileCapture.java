@@ -1,5 +1,6 @@
 package dengine.rocksdb;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.spi.OutdatedViewException;
 import dengine.engine.spi.StorageException;
 import java.io.IOException;
@@ -7,7 +8,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
@@ -41,7 +41,7 @@ final class FileCapture {
   private final boolean isFlushStarted;
 
   /// Guards the fields below, because the writer and the snapshot thread may both capture.
-  private final ReentrantLock lock = new ReentrantLock();
+  private final BargingLock lock = new BargingLock();
 
   private @Nullable LiveFiles files;
   private @Nullable StorageException failure;

@@ -1,6 +1,7 @@
 package dengine.rocksdb;
 
 import dengine.api.Bytes;
+import dengine.api.lock.BargingLock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,9 +38,10 @@ final class GapFinder {
     }
   }
 
+  private final BargingLock lock = new BargingLock();
   private final Database database;
 
-  // Changed only with this object's lock, which is never held while reading records.
+  // Changed only with the lock, which is never held while reading records.
   private final List<Search> searches = new ArrayList<>();
   private long found;
   private volatile Gaps current = Gaps.NONE;
@@ -54,44 +56,60 @@ final class GapFinder {
   }
 
   /// @param changes by the user's key; null for a delete
-  synchronized void written(Map<Bytes, byte @Nullable []> changes) {
-    for (Search search : searches) {
-      changes.forEach(
-          (key, record) -> {
-            if (record != null) {
-              search.exclude(Bytes.wrap(RecordFormat.key(key)));
-            }
-          });
-    }
-    if (!current.sorted().isEmpty() && !changes.isEmpty()) {
-      current = current.after(changes, database.db.getLatestSequenceNumber());
+  void written(Map<Bytes, byte @Nullable []> changes) {
+    lock.lock();
+    try {
+      for (Search search : searches) {
+        changes.forEach(
+            (key, record) -> {
+              if (record != null) {
+                search.exclude(Bytes.wrap(RecordFormat.key(key)));
+              }
+            });
+      }
+      if (!current.sorted().isEmpty() && !changes.isEmpty()) {
+        current = current.after(changes, database.db.getLatestSequenceNumber());
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /// Adds the gap that starts at a position in the latest state, if there is one.
   void search(Direction direction, Bytes start, Bytes limit) {
     Search search = new Search(direction, start, limit);
-    synchronized (this) {
+    lock.lock();
+    try {
       searches.add(search);
+    } finally {
+      lock.unlock();
     }
     try (var bounded =
         BoundedIterator.between(database, Family.RECORDS, null, direction, start, limit, 0)) {
       database.check(bounded.entries);
       add(search, bounded.entries.isValid() ? Bytes.wrap(bounded.entries.key()) : null);
     } finally {
-      synchronized (this) {
+      lock.lock();
+      try {
         searches.remove(search);
+      } finally {
+        lock.unlock();
       }
     }
   }
 
-  private synchronized void add(Search search, @Nullable Bytes firstRecord) {
-    if (firstRecord != null) {
-      search.exclude(firstRecord);
-    }
-    if (search.from.compareTo(search.to) < 0) {
-      var gap = new Gaps.Gap(search.from, search.to, ++found);
-      current = current.with(gap, database.db.getLatestSequenceNumber());
+  private void add(Search search, @Nullable Bytes firstRecord) {
+    lock.lock();
+    try {
+      if (firstRecord != null) {
+        search.exclude(firstRecord);
+      }
+      if (search.from.compareTo(search.to) < 0) {
+        var gap = new Gaps.Gap(search.from, search.to, ++found);
+        current = current.with(gap, database.db.getLatestSequenceNumber());
+      }
+    } finally {
+      lock.unlock();
     }
   }
 }

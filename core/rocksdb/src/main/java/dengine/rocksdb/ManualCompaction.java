@@ -2,12 +2,12 @@ package dengine.rocksdb;
 
 import dengine.api.Bytes;
 import dengine.api.InvalidRequestException;
+import dengine.api.lock.BargingLock;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
@@ -38,10 +38,12 @@ final class ManualCompaction {
 
   private static final long RETRY_NANOS = 500_000_000;
 
-  /// Held while the database is in use, so that [#close] can wait for its release.
-  private final ReentrantLock turn = new ReentrantLock();
+  private final BargingLock lock = new BargingLock();
 
-  // Guarded by this object's lock, so that the native options are not used after they are freed.
+  /// Held while the database is in use, so that [#close] can wait for its release.
+  private final BargingLock turn = new BargingLock();
+
+  // Guarded by the lock, so that the native options are not used after they are freed.
   private @Nullable CompactRangeOptions running;
   private boolean closed;
 
@@ -186,19 +188,27 @@ final class ManualCompaction {
     }
   }
 
-  private synchronized boolean setRunning(@Nullable CompactRangeOptions options) {
-    running = options;
-    return !closed;
+  private boolean setRunning(@Nullable CompactRangeOptions options) {
+    lock.lock();
+    try {
+      running = options;
+      return !closed;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Cancels a running compaction, and waits until it has released the database.
   @SuppressWarnings("LockNotBeforeTry") // nothing runs between locking and unlocking
   void close() {
-    synchronized (this) {
+    lock.lock();
+    try {
       closed = true;
       if (running != null) {
         running.setCanceled(true);
       }
+    } finally {
+      lock.unlock();
     }
     turn.lock();
     turn.unlock();

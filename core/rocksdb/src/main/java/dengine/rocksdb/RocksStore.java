@@ -9,6 +9,7 @@ import dengine.api.Page;
 import dengine.api.RangeResult;
 import dengine.api.Scan;
 import dengine.api.Values;
+import dengine.api.lock.BargingLock;
 import dengine.engine.file.ErasedState;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.Capacity;
@@ -43,7 +44,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -93,7 +93,7 @@ public final class RocksStore implements KeyValueStore {
 
   /// Held while writing. It lets other threads act as the writer: [#close] waits for a restore that
   /// it has cancelled, and [#defragment] writes between two batches.
-  private final ReentrantLock writerLock = new ReentrantLock();
+  private final BargingLock writerLock = new BargingLock();
 
   private volatile boolean closing;
   private volatile boolean linksSnapshots = true;

@@ -5,8 +5,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -21,13 +19,12 @@ final class CachedStatus {
   private final LongSupplier nanoTime;
   private final List<Consumer<NodeStatus>> listeners = new CopyOnWriteArrayList<>();
 
-  /// Held while the node responds, so that concurrent readers share its response. A monitor would
-  /// pin their virtual threads on Java 21.
-  private final Lock lock = new ReentrantLock();
+  private record Response(
+      @Nullable NodeStatus status, @Nullable RuntimeException failure, long nanos) {}
 
-  private @Nullable NodeStatus latest;
-  private @Nullable RuntimeException failure;
-  private long latestNanos;
+  /// Concurrent readers each ask the node. If they waited for the first one, a virtual thread
+  /// without a carrier would stop them all.
+  private volatile @Nullable Response latest;
 
   CachedStatus() {
     this(System::nanoTime);
@@ -46,43 +43,27 @@ final class CachedStatus {
   ///
   /// @param node asked for a new one if the cached one is older
   NodeStatus of(Supplier<NodeStatus> node) {
-    NodeStatus fresh;
-    lock.lock();
-    try {
-      boolean isKnown = latest != null || failure != null;
-      if (isKnown && nanoTime.getAsLong() - latestNanos <= STALE_NANOS) {
-        return known();
-      }
-      fresh = ask(node);
-    } finally {
-      lock.unlock();
+    Response known = latest;
+    if (known == null || nanoTime.getAsLong() - known.nanos > STALE_NANOS) {
+      return ask(node);
     }
-    // Without the lock: registries have locks of their own, and may read meters while holding them.
-    listeners.forEach(listener -> listener.accept(fresh));
-    return fresh;
-  }
-
-  private NodeStatus known() {
-    if (failure != null) {
-      throw failure;
+    if (known.failure != null) {
+      throw known.failure;
     }
-    return Objects.requireNonNull(latest);
+    return Objects.requireNonNull(known.status);
   }
 
   private NodeStatus ask(Supplier<NodeStatus> node) {
-    latest = null;
-    failure = null;
+    NodeStatus fresh;
     try {
-      NodeStatus status = node.get();
-      latest = status;
-      return status;
+      fresh = node.get();
     } catch (RuntimeException e) {
-      // Cached as well: a node that does not respond delays one meter of a reading, not all of
-      // them.
-      failure = e;
+      // Cached as well, so that an unresponsive node delays only one meter of a reading.
+      latest = new Response(null, e, nanoTime.getAsLong());
       throw e;
-    } finally {
-      latestNanos = nanoTime.getAsLong();
     }
+    latest = new Response(fresh, null, nanoTime.getAsLong());
+    listeners.forEach(listener -> listener.accept(fresh));
+    return fresh;
   }
 }

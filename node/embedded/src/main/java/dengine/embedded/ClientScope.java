@@ -2,6 +2,7 @@ package dengine.embedded;
 
 import dengine.api.ClosedException;
 import dengine.api.Watch;
+import dengine.api.lock.BargingLock;
 import dengine.api.scope.RecipeScope;
 import java.util.Collections;
 import java.util.List;
@@ -45,6 +46,7 @@ sealed interface ClientScope {
   /// engine, which would otherwise be reported as lost while only this client is in use.
   final class ClientOnly implements ClientScope {
 
+    private final BargingLock lock = new BargingLock();
     private final EmbeddedEngine engine;
 
     /// Weakly, so that watches which end earlier need not be removed.
@@ -68,31 +70,42 @@ sealed interface ClientScope {
 
     @Override
     public void add(Watch watch) {
-      synchronized (watches) {
+      lock.lock();
+      try {
         if (!closed) {
           watches.add(watch);
           return;
         }
+      } finally {
+        lock.unlock();
       }
       watch.close();
     }
 
     @Override
-    public synchronized RecipeScope recipes() {
-      if (recipes == null) {
-        recipes = engine.host().shutdown().newClientScope();
+    public RecipeScope recipes() {
+      lock.lock();
+      try {
+        if (recipes == null) {
+          recipes = engine.host().shutdown().newClientScope();
+        }
+        return recipes;
+      } finally {
+        lock.unlock();
       }
-      return recipes;
     }
 
     @Override
     public void close() {
       recipes().close(); // needs the client to release its locks
       List<Watch> open;
-      synchronized (watches) {
+      lock.lock();
+      try {
         closed = true;
         open = List.copyOf(watches);
         watches.clear();
+      } finally {
+        lock.unlock();
       }
       open.forEach(Watch::close);
     }

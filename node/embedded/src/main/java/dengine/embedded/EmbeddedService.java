@@ -1,6 +1,7 @@
 package dengine.embedded;
 
 import dengine.api.ReadPolicy;
+import dengine.api.lock.GuardedSet;
 import dengine.api.scope.HandlerScope;
 import dengine.api.service.Command;
 import dengine.api.service.Event;
@@ -17,9 +18,7 @@ import dengine.machine.service.ServiceTypes;
 import dengine.tables.TableService;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -56,7 +55,7 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
   private final EmbeddedEngine engine;
 
   private final TableService<S, E> service;
-  private final Set<Subscription> subscriptions = ConcurrentHashMap.newKeySet();
+  private final GuardedSet<Subscription> subscriptions = new GuardedSet<>();
 
   EmbeddedService(EmbeddedEngine engine, TableService<S, E> service) {
     this.engine = engine;
@@ -171,7 +170,7 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
   public Subscription subscribeWithIds(long after, BiConsumer<Event<E>, String> listener) {
     Subscription subscription =
         service.worker().subscribe(after, LocalCalls.receiver(service.types(), listener::accept));
-    Set<Subscription> open = subscriptions;
+    GuardedSet<Subscription> open = subscriptions;
     open.add(subscription);
     var unused = subscription.ended().whenComplete((none, failure) -> open.remove(subscription));
     return subscription;

@@ -2,10 +2,10 @@ package dengine.operations;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import dengine.api.lock.BargingLock;
 import dengine.api.log.SafeLogger;
 import dengine.engine.Node;
 import dengine.engine.latency.WriteStages;
-import dengine.engine.lock.BargingLock;
 import dengine.grpc.call.TimedRequest;
 import dengine.machine.service.CallObserver;
 import java.time.Duration;

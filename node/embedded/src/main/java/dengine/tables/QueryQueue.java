@@ -124,6 +124,7 @@ final class QueryQueue {
   }
 
   private Kind kindOf(Class<?> type) {
-    return kinds.computeIfAbsent(type, unused -> new Kind());
+    Kind known = kinds.get(type); // computeIfAbsent may enter a monitor even for a known key
+    return known != null ? known : kinds.computeIfAbsent(type, unused -> new Kind());
   }
 }

@@ -1,5 +1,6 @@
 package dengine.tables;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.Node;
 import dengine.engine.spi.Execution;
 import dengine.tables.browse.SizeCache;
@@ -12,12 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /// All services with tables that a node runs or stores. Thread-safe.
 public final class StoredServices {
+  private final BargingLock lock = new BargingLock();
   private final TableServices.Setup setup;
   private final Map<String, StoredService> running = new LinkedHashMap<>();
   private final SizeCache sizes;
 
   /// Measures large tables. Most nodes never need it, so the first caller starts it, under this
-  /// object's monitor.
+  /// object's lock.
   private Execution.@Nullable Worker worker;
 
   private boolean closed;
@@ -45,19 +47,29 @@ public final class StoredServices {
     return sizes;
   }
 
-  private synchronized void wake() {
-    if (worker != null) {
-      worker.wake();
-    } else if (!closed) {
-      Node node = setup.node();
-      worker =
-          setup.execution().worker("dengine-" + node.id() + "-sizes", node.clock(), sizes::round);
-      worker.start();
+  private void wake() {
+    lock.lock();
+    try {
+      if (worker != null) {
+        worker.wake();
+      } else if (!closed) {
+        Node node = setup.node();
+        worker =
+            setup.execution().worker("dengine-" + node.id() + "-sizes", node.clock(), sizes::round);
+        worker.start();
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
-  private synchronized Optional<Execution.Worker> stop() {
-    closed = true;
-    return Optional.ofNullable(worker);
+  private Optional<Execution.Worker> stop() {
+    lock.lock();
+    try {
+      closed = true;
+      return Optional.ofNullable(worker);
+    } finally {
+      lock.unlock();
+    }
   }
 }

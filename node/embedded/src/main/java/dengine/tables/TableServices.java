@@ -2,6 +2,7 @@ package dengine.tables;
 
 import dengine.api.DEngineException;
 import dengine.api.RejectedException;
+import dengine.api.lock.BargingLock;
 import dengine.api.log.SafeLogger;
 import dengine.engine.Node;
 import dengine.engine.application.ServiceRelease;
@@ -98,6 +99,7 @@ public final class TableServices {
     }
   }
 
+  private final BargingLock lock = new BargingLock();
   private final Node node;
   private final SchemaGuard schemas;
   private final OwnRelease release;
@@ -163,13 +165,18 @@ public final class TableServices {
     }
   }
 
-  /// The monitor orders this with [#close].
-  private synchronized void startWorker() {
-    if (worker == null && !closed) {
-      var rounds =
-          setup.execution().worker("dengine-" + node.id() + "-tables", node.clock(), this::round);
-      worker = rounds;
-      rounds.start();
+  /// The lock orders this with [#close].
+  private void startWorker() {
+    lock.lock();
+    try {
+      if (worker == null && !closed) {
+        var rounds =
+            setup.execution().worker("dengine-" + node.id() + "-tables", node.clock(), this::round);
+        worker = rounds;
+        rounds.start();
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -379,8 +386,11 @@ public final class TableServices {
   }
 
   private void close() {
-    synchronized (this) {
+    lock.lock();
+    try {
       closed = true;
+    } finally {
+      lock.unlock();
     }
     Optional.ofNullable(worker).ifPresent(Execution.Worker::close);
     tools.close();

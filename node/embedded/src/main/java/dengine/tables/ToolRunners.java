@@ -1,6 +1,7 @@
 package dengine.tables;
 
 import dengine.api.ClosedException;
+import dengine.api.lock.BargingLock;
 import dengine.engine.Node;
 import dengine.machine.service.Outcome;
 import dengine.tables.guard.Watchdog;
@@ -20,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Carries out operators' requests for the stored services that this node does not run. Each gets a
 /// [Runner] without handlers for as long as it is needed. It takes over like any other, so it
-/// cannot race with an application. Thread-safe; the monitor guards the map and `neededUntil`.
+/// cannot race with an application. Thread-safe; the lock guards the map and `neededUntil`.
 final class ToolRunners {
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -45,6 +46,7 @@ final class ToolRunners {
     }
   }
 
+  private final BargingLock lock = new BargingLock();
   private final TableServices.Setup setup;
   private final Node node;
   private final SpaceAccount space;
@@ -80,24 +82,37 @@ final class ToolRunners {
     need(service, now).ifPresent(own -> own.runner.wake());
   }
 
-  synchronized Optional<CommandSender> senderOf(String service) {
-    return Optional.ofNullable(running.get(service)).map(own -> own.sender);
+  Optional<CommandSender> senderOf(String service) {
+    lock.lock();
+    try {
+      return Optional.ofNullable(running.get(service)).map(own -> own.sender);
+    } finally {
+      lock.unlock();
+    }
   }
 
-  private synchronized Optional<Running> need(String service, long until) {
-    if (closed) {
-      return Optional.empty();
+  private Optional<Running> need(String service, long until) {
+    lock.lock();
+    try {
+      if (closed) {
+        return Optional.empty();
+      }
+      Running own = running.computeIfAbsent(service, Running::new);
+      own.neededUntil = Math.max(own.neededUntil, until + LINGER_NANOS);
+      return Optional.of(own);
+    } finally {
+      lock.unlock();
     }
-    Running own = running.computeIfAbsent(service, Running::new);
-    own.neededUntil = Math.max(own.neededUntil, until + LINGER_NANOS);
-    return Optional.of(own);
   }
 
   /// Enforces deadlines, stops the runners that are idle, and returns when that is next due.
   long round(long now) {
     List<Running> all;
-    synchronized (this) {
+    lock.lock();
+    try {
       all = List.copyOf(running.values());
+    } finally {
+      lock.unlock();
     }
     long next = Long.MAX_VALUE;
     for (Running own : all) {
@@ -111,16 +126,24 @@ final class ToolRunners {
     return next;
   }
 
-  private synchronized boolean retires(Running own, long now) {
-    return now > own.neededUntil && running.values().remove(own);
+  private boolean retires(Running own, long now) {
+    lock.lock();
+    try {
+      return now > own.neededUntil && running.values().remove(own);
+    } finally {
+      lock.unlock();
+    }
   }
 
   void close() {
     List<Running> all;
-    synchronized (this) {
+    lock.lock();
+    try {
       closed = true;
       all = List.copyOf(running.values());
       running.clear();
+    } finally {
+      lock.unlock();
     }
     all.forEach(Running::close);
   }

@@ -2,6 +2,7 @@ package dengine.spring;
 
 import static dengine.spring.DEngineProperties.invalid;
 
+import dengine.api.lock.BargingLock;
 import dengine.api.log.SafeLogger;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -20,13 +21,15 @@ final class AutoRegistration
 
   private static final System.Logger LOG = SafeLogger.of(AutoRegistration.class.getName());
 
+  private final BargingLock lock = new BargingLock();
   private final CloudServiceRegistry registry;
   private final LocalRegistration registration;
   private final ApplicationHealth health;
   private final Duration healthInterval;
   private final ReportedAvailability availability;
 
-  // Null unless this is running. Guarded by `this`, so that concurrent events and checks leave the
+  // Null unless this is running. Guarded by the lock, so that concurrent events and checks leave
+  // the
   // latest condition.
   private @Nullable HealthMonitor monitor;
   private @Nullable BackgroundTasks timer;
@@ -69,47 +72,63 @@ final class AutoRegistration
       String address = registration.getHost() + ":" + registration.getPort();
       throw invalid("dengine.discovery.host and .port", address, rejected);
     }
-    synchronized (this) {
+    lock.lock();
+    try {
       monitor = new HealthMonitor(health, healthInterval, this::update);
       availability.startWaiting();
       timer = new BackgroundTasks("dengine-readiness");
       timer.schedule("registration-failed", availability.timeout(), this::update);
       update();
+    } finally {
+      lock.unlock();
     }
   }
 
   @Override
-  public synchronized void onApplicationEvent(AvailabilityChangeEvent<?> event) {
-    availability.record(event);
-    update();
+  public void onApplicationEvent(AvailabilityChangeEvent<?> event) {
+    lock.lock();
+    try {
+      availability.record(event);
+      update();
+    } finally {
+      lock.unlock();
+    }
   }
 
-  private synchronized void update() {
-    if (monitor == null) {
-      return;
+  private void update() {
+    lock.lock();
+    try {
+      if (monitor == null) {
+        return;
+      }
+      if (availability.isBroken()) {
+        registration.condition(InstanceStatus.DOWN);
+      } else if (!availability.isReady()) {
+        registration.condition(InstanceStatus.OUT_OF_SERVICE);
+      } else if (healthInterval.isZero()) {
+        registration.condition(InstanceStatus.UP);
+      } else {
+        monitor.start(); // not sooner, because failures during the warm-up would delay it
+        registration.condition(monitor.verdict());
+      }
+      registry.refresh(registration);
+    } finally {
+      lock.unlock();
     }
-    if (availability.isBroken()) {
-      registration.condition(InstanceStatus.DOWN);
-    } else if (!availability.isReady()) {
-      registration.condition(InstanceStatus.OUT_OF_SERVICE);
-    } else if (healthInterval.isZero()) {
-      registration.condition(InstanceStatus.UP);
-    } else {
-      monitor.start(); // not sooner, because failures during the warm-up would delay it
-      registration.condition(monitor.verdict());
-    }
-    registry.refresh(registration);
   }
 
   @Override
   public void stop() {
     HealthMonitor running;
     BackgroundTasks waiting;
-    synchronized (this) {
+    lock.lock();
+    try {
       running = monitor;
       waiting = timer;
       monitor = null;
       timer = null;
+    } finally {
+      lock.unlock();
     }
     if (running != null && waiting != null) {
       registry.deregister(registration);
@@ -119,7 +138,12 @@ final class AutoRegistration
   }
 
   @Override
-  public synchronized boolean isRunning() {
-    return monitor != null;
+  public boolean isRunning() {
+    lock.lock();
+    try {
+      return monitor != null;
+    } finally {
+      lock.unlock();
+    }
   }
 }

@@ -1,11 +1,9 @@
 package dengine.spring;
 
 import dengine.api.DEngineException;
+import dengine.api.lock.TaskTimer;
 import dengine.api.log.SafeLogger;
 import java.time.Duration;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /// A single-threaded executor for work that must not delay or fail the application's startup while
@@ -16,13 +14,12 @@ final class BackgroundTasks {
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
-  private final ScheduledThreadPoolExecutor executor;
+  private final TaskTimer executor;
 
   BackgroundTasks(String threadName) {
     CustomizableThreadFactory threads = new CustomizableThreadFactory(threadName + "-");
     threads.setDaemon(true);
-    executor = new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
-    executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    executor = new TaskTimer(1, Long.MAX_VALUE, threads);
   }
 
   /// Runs a task once. If it fails, logs `event`.
@@ -35,7 +32,7 @@ final class BackgroundTasks {
             LOG.log(System.Logger.Level.ERROR, "event=" + event, failure);
           }
         };
-    var unused = executor.schedule(logged, delay.toNanos(), TimeUnit.NANOSECONDS);
+    var unused = executor.schedule(logged, delay.toNanos());
   }
 
   /// Runs a task until the cluster lets it succeed. Logs `event` at the first failure.
@@ -61,7 +58,7 @@ final class BackgroundTasks {
     executor.shutdown();
     cleanup.run();
     try {
-      var unused = executor.awaitTermination(CLOSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+      var unused = executor.awaitTermination(CLOSE_TIMEOUT.toNanos());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

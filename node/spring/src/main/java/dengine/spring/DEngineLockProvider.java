@@ -13,7 +13,6 @@ import dengine.api.scope.RecipeScope;
 import dengine.api.scope.Scheduler;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
@@ -46,6 +45,7 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
   private static final Duration SHORTEST = Duration.ofMillis(1);
 
   private final AsyncClient client;
+  private final RecipeScope scope;
   private final Scheduler scheduler;
   private final String prefix;
 
@@ -55,7 +55,8 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
   /// @param prefix prepended to each lock's name to form its key
   public DEngineLockProvider(Client client, String prefix) {
     this.client = RecipeScope.requests(client);
-    this.scheduler = RecipeScope.of(client).scheduler();
+    this.scope = RecipeScope.of(client);
+    this.scheduler = scope.scheduler();
     this.prefix = prefix;
   }
 
@@ -68,7 +69,7 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
   public Optional<SimpleLock> lock(LockConfiguration wanted) {
     scheduler.requireMayBlock();
     Bytes key = Bytes.of(prefix + wanted.getName());
-    Bytes holder = Bytes.of(Utils.getHostname() + "/" + UUID.randomUUID());
+    Bytes holder = Bytes.of(Utils.getHostname() + "/" + scope.newId());
     Duration longest = atLeast(SHORTEST, wanted.getLockAtMostFor());
     long since = System.nanoTime();
     try {
@@ -196,7 +197,7 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
     }
 
     private Bytes newValue() {
-      return Bytes.of(holder.text() + "/" + UUID.randomUUID());
+      return Bytes.of(holder.text() + "/" + scope.newId());
     }
 
     /// Writes the key if this holder still has it. Retries once for each of its own earlier writes

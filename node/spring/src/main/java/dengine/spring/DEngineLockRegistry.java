@@ -1,6 +1,7 @@
 package dengine.spring;
 
 import dengine.api.Client;
+import dengine.api.lock.BargingLock;
 import dengine.recipes.DistributedLock;
 import dengine.recipes.ThreadLock;
 import java.time.Duration;
@@ -26,6 +27,9 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
   /// The locks that threads of this application hold or wait for, by name. The others take no
   /// memory here.
   private final ConcurrentMap<String, LocalLock> inUse = new ConcurrentHashMap<>();
+
+  /// Guards the changes of [#inUse], so that no caller waits for one of the map's monitors.
+  private final BargingLock counting = new BargingLock();
 
   /// Creates a registry whose locks are named under `prefix`.
   ///
@@ -124,17 +128,27 @@ public final class DEngineLockRegistry implements ExpirableLockRegistry {
     }
 
     private LocalLock enter() {
-      return inUse.compute(
-          name,
-          (key, current) -> {
-            LocalLock local = current == null ? new LocalLock(lock.forThreads()) : current;
-            local.uses++;
-            return local;
-          });
+      counting.lock();
+      try {
+        return inUse.compute(
+            name,
+            (key, current) -> {
+              LocalLock local = current == null ? new LocalLock(lock.forThreads()) : current;
+              local.uses++;
+              return local;
+            });
+      } finally {
+        counting.unlock();
+      }
     }
 
     private void leave() {
-      inUse.computeIfPresent(name, (key, local) -> --local.uses == 0 ? null : local);
+      counting.lock();
+      try {
+        inUse.computeIfPresent(name, (key, local) -> --local.uses == 0 ? null : local);
+      } finally {
+        counting.unlock();
+      }
     }
 
     private <E extends Exception> boolean take(Attempt<E> attempt) throws E {

@@ -3,10 +3,10 @@ package dengine.spring;
 import dengine.api.Admin;
 import dengine.api.Lifecycle;
 import dengine.api.NodeState;
+import dengine.api.lock.Waiters;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +27,7 @@ final class NodeHealth implements AutoCloseable {
 
   private final Lifecycle node;
   private final long startedAt = System.nanoTime();
-  private final CountDownLatch firstState = new CountDownLatch(1);
+  private final Waiters firstState = new Waiters();
   private final Admin.Watching watching;
 
   /// Written by the watch's thread.
@@ -39,14 +39,14 @@ final class NodeHealth implements AutoCloseable {
         node.watch(
             now -> {
               latest = now;
-              firstState.countDown();
+              firstState.wakeAll();
             });
   }
 
   Report report() {
     try {
       long left = STARTUP_NANOS - (System.nanoTime() - startedAt);
-      var unused = firstState.await(left, TimeUnit.NANOSECONDS);
+      var unused = firstState.await(() -> latest != null, left);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -8,6 +8,7 @@ import dengine.api.EngineStoppedException;
 import dengine.api.NotLeaderException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.RateLimitedException;
+import dengine.api.lock.BargingLock;
 import dengine.api.log.SafeLogger;
 import dengine.api.scope.RecipeScope;
 import dengine.api.scope.Scheduler;
@@ -40,12 +41,13 @@ abstract class KeepAlive implements RecipeScope.Resource {
   /// Completes when this is lost or released.
   final CompletableFuture<Void> ended = new CompletableFuture<>();
 
+  final BargingLock lock = new BargingLock();
   private final RecipeScope scope;
 
   /// Completes when the first attempt at the removal has ended.
   private final CompletableFuture<Void> removal = new CompletableFuture<>();
 
-  // Guarded by `this`, which is never held during a request or a callback.
+  // Guarded by the lock, which is never held during a request or a callback.
   private boolean started;
   private boolean released;
   private boolean closed;
@@ -86,7 +88,8 @@ abstract class KeepAlive implements RecipeScope.Resource {
     expireIfDue(); // a late response must not undo a loss
     long lifetime = ttl.toNanos();
     long until = sentAt + lifetime - lifetime / 10;
-    synchronized (this) {
+    lock.lock();
+    try {
       if (isOver() || (started && until - validUntil < 0)) {
         return;
       }
@@ -96,13 +99,20 @@ abstract class KeepAlive implements RecipeScope.Resource {
       cancel(expiry);
       expiry = scheduler.schedule(this::expireIfDue, until - now);
       renewIn(sentAt + lifetime / 3 - now);
+    } finally {
+      lock.unlock();
     }
   }
 
-  private synchronized void renewIn(long nanos) {
-    cancel(renewal);
-    if (!isOver()) {
-      renewal = scheduler.schedule(this::sendRenewal, nanos);
+  private void renewIn(long nanos) {
+    lock.lock();
+    try {
+      cancel(renewal);
+      if (!isOver()) {
+        renewal = scheduler.schedule(this::sendRenewal, nanos);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -140,22 +150,40 @@ abstract class KeepAlive implements RecipeScope.Resource {
     return ended.isDone();
   }
 
-  final synchronized boolean isReleased() {
-    return released;
+  final boolean isReleased() {
+    lock.lock();
+    try {
+      return released;
+    } finally {
+      lock.unlock();
+    }
   }
 
-  private synchronized boolean isOver() {
-    return released || whyLost != null;
+  private boolean isOver() {
+    lock.lock();
+    try {
+      return released || whyLost != null;
+    } finally {
+      lock.unlock();
+    }
   }
 
-  private synchronized long nanosLeft() {
-    return started && !isOver() ? validUntil - scheduler.nanoTime() : 0;
+  private long nanosLeft() {
+    lock.lock();
+    try {
+      return started && !isOver() ? validUntil - scheduler.nanoTime() : 0;
+    } finally {
+      lock.unlock();
+    }
   }
 
   private void expireIfDue() {
     boolean due;
-    synchronized (this) {
+    lock.lock();
+    try {
       due = started && nanosLeft() <= 0;
+    } finally {
+      lock.unlock();
     }
     if (due) {
       lose("it was not renewed in time");
@@ -165,18 +193,27 @@ abstract class KeepAlive implements RecipeScope.Resource {
   /// Whether this certainly still exists, as far as the local clock can tell.
   final boolean isValid() {
     expireIfDue(); // after a pause, the caller may be ahead of the timer
-    synchronized (this) {
+    lock.lock();
+    try {
       return started && !isOver();
+    } finally {
+      lock.unlock();
     }
   }
 
-  final synchronized Optional<String> whyLost() {
-    return Optional.ofNullable(whyLost);
+  final Optional<String> whyLost() {
+    lock.lock();
+    try {
+      return Optional.ofNullable(whyLost);
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Runs application code on its own thread when this is lost, or now if it already is.
   final void onLost(Runnable listener) {
-    synchronized (this) {
+    lock.lock();
+    try {
       if (!isOver()) {
         listeners.add(listener);
         return;
@@ -184,28 +221,36 @@ abstract class KeepAlive implements RecipeScope.Resource {
       if (closed) {
         return;
       }
+    } finally {
+      lock.unlock();
     }
     scheduler.startCallback(listener);
   }
 
   final void lose(String why) {
     if (lose(why, System.Logger.Level.WARNING)) {
-      synchronized (this) {
+      lock.lock();
+      try {
         if (!released) { // otherwise closing the client must wait for the removal
           scope.remove(this); // the application may never close it
         }
+      } finally {
+        lock.unlock();
       }
     }
   }
 
   private boolean lose(String why, System.Logger.Level level) {
-    synchronized (this) {
+    lock.lock();
+    try {
       if (isOver()) {
         return false;
       }
       whyLost = why;
       // Under the lock, so that a concurrent release cannot overtake the notification.
       listeners.forEach(scheduler::startCallback);
+    } finally {
+      lock.unlock();
     }
     end();
     LOG.log(level, "{0} {1} reason=\"{2}\"", lossEvent(), logField(), why);
@@ -213,10 +258,13 @@ abstract class KeepAlive implements RecipeScope.Resource {
   }
 
   private void end() {
-    synchronized (this) {
+    lock.lock();
+    try {
       cancel(expiry);
       cancel(renewal);
       listeners.clear();
+    } finally {
+      lock.unlock();
     }
     ended.complete(null);
   }
@@ -229,11 +277,14 @@ abstract class KeepAlive implements RecipeScope.Resource {
   /// Starts the removal, also after a loss: the cluster may not have expired this yet.
   @Override
   public final CompletableFuture<?> release() {
-    synchronized (this) {
+    lock.lock();
+    try {
       if (released) {
         return removal;
       }
       released = true;
+    } finally {
+      lock.unlock();
     }
     end();
     try {
@@ -276,9 +327,12 @@ abstract class KeepAlive implements RecipeScope.Resource {
   /// on an interrupted thread, whose caller may be about to exit.
   final void close() {
     long left;
-    synchronized (this) {
+    lock.lock();
+    try {
       closed = true;
       left = nanosLeft();
+    } finally {
+      lock.unlock();
     }
     scheduler.awaitUninterruptibly(release(), left);
   }

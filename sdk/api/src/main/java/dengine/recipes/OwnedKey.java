@@ -17,7 +17,6 @@ import dengine.api.WatchEvent;
 import dengine.api.scope.RecipeScope;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -36,7 +35,7 @@ final class OwnedKey extends KeepAlive {
   private volatile long createRevision;
   private volatile boolean mayExist;
 
-  // Guarded by `this`.
+  // Guarded by the lock.
   private Bytes value;
   private long valueRevision;
   private @Nullable Future<?> nextWatch;
@@ -52,7 +51,8 @@ final class OwnedKey extends KeepAlive {
   ///
   /// @throws ClosedException if the client is closing
   static OwnedKey create(Client client, String prefix, Bytes value, Duration ttl) {
-    OwnedKey own = new OwnedKey(client, Bytes.of(prefix + UUID.randomUUID()), value, ttl);
+    OwnedKey own =
+        new OwnedKey(client, Bytes.of(prefix + RecipeScope.of(client).newId()), value, ttl);
     own.register();
     var unused = own.ended.thenRun(own::stopWatching);
     long sentAt = own.scheduler.nanoTime();
@@ -105,15 +105,25 @@ final class OwnedKey extends KeepAlive {
     return createRevision;
   }
 
-  synchronized Bytes value() {
-    return value;
+  Bytes value() {
+    lock.lock();
+    try {
+      return value;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Responses may arrive in any order, so the revision decides which value is current.
-  private synchronized void stored(Bytes written, long revision) {
-    if (revision > valueRevision) {
-      value = written;
-      valueRevision = revision;
+  private void stored(Bytes written, long revision) {
+    lock.lock();
+    try {
+      if (revision > valueRevision) {
+        value = written;
+        valueRevision = revision;
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -166,10 +176,15 @@ final class OwnedKey extends KeepAlive {
     watchIn(WATCH_DELAY_NANOS);
   }
 
-  private synchronized void watchIn(long nanos) {
-    cancel(nextWatch);
-    if (!ended.isDone()) {
-      nextWatch = scheduler.schedule(this::startWatch, nanos);
+  private void watchIn(long nanos) {
+    lock.lock();
+    try {
+      cancel(nextWatch);
+      if (!ended.isDone()) {
+        nextWatch = scheduler.schedule(this::startWatch, nanos);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -211,9 +226,12 @@ final class OwnedKey extends KeepAlive {
 
   private void replaceWatch(@Nullable Watch next) {
     Watch previous;
-    synchronized (this) {
+    lock.lock();
+    try {
       previous = watch;
       watch = next;
+    } finally {
+      lock.unlock();
     }
     if (previous != null) {
       previous.close();

@@ -3,6 +3,7 @@ package dengine.recipes;
 import dengine.api.Client;
 import dengine.api.ClosedException;
 import dengine.api.EngineStoppedException;
+import dengine.api.lock.BargingLock;
 import dengine.api.log.SafeLogger;
 import dengine.api.scope.RecipeScope;
 import java.util.concurrent.CompletableFuture;
@@ -16,9 +17,10 @@ public final class ServiceRegistration implements AutoCloseable {
   private static final System.Logger LOG = SafeLogger.of(ServiceRegistration.class.getName());
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+  private final BargingLock lock = new BargingLock();
   private final Supplier<OwnedKey> registering;
 
-  // Written under `this`, so that no key is created after close().
+  // Written under the lock, so that no key is created after close().
   private volatile OwnedKey place;
   private volatile boolean closed;
 
@@ -36,8 +38,13 @@ public final class ServiceRegistration implements AutoCloseable {
   }
 
   /// Whether the instance is currently registered, as far as this machine's clock can tell.
-  public synchronized boolean isRegistered() {
-    return place.isValid();
+  public boolean isRegistered() {
+    lock.lock();
+    try {
+      return place.isValid();
+    } finally {
+      lock.unlock();
+    }
   }
 
   private void keep(OwnedKey key) {
@@ -52,12 +59,17 @@ public final class ServiceRegistration implements AutoCloseable {
     }
   }
 
-  private synchronized CompletableFuture<Void> createKey() {
-    if (closed) {
-      throw new ClosedException("the registration");
+  private CompletableFuture<Void> createKey() {
+    lock.lock();
+    try {
+      if (closed) {
+        throw new ClosedException("the registration");
+      }
+      place = registering.get();
+      return place.created;
+    } finally {
+      lock.unlock();
     }
-    place = registering.get();
-    return place.created;
   }
 
   private void registerAgain() {
@@ -80,8 +92,11 @@ public final class ServiceRegistration implements AutoCloseable {
   /// the instance is being registered again. Never throws.
   @Override
   public void close() {
-    synchronized (this) {
+    lock.lock();
+    try {
       closed = true;
+    } finally {
+      lock.unlock();
     }
     place.close();
     place.scheduler.awaitUninterruptibly(place.release(), RecipeScope.CLEANUP_NANOS);

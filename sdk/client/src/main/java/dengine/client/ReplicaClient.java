@@ -5,6 +5,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.RateLimitedException;
 import dengine.api.ReadPolicy;
 import dengine.api.idempotency.IdempotencyKeys;
+import dengine.api.lock.GuardedSet;
 import dengine.api.service.Command;
 import dengine.api.service.Event;
 import dengine.api.service.Query;
@@ -29,13 +30,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -74,8 +73,8 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
   private final ServiceCommands commands;
   private final Duration deadline;
   private final ServiceFormats formats = new ServiceFormats();
-  private final Queue<RemoteSubscription<E>> subscriptions =
-      new LinkedBlockingQueue<>(MAX_SUBSCRIPTIONS);
+  private final GuardedSet<RemoteSubscription<E>> subscriptions =
+      new GuardedSet<>(MAX_SUBSCRIPTIONS);
 
   /// Null if the client was not given the type of the events.
   private final RemoteSubscription.@Nullable Source<E> feed;
@@ -331,7 +330,7 @@ public final class ReplicaClient<E> implements ServiceClient<E> {
       throw new InvalidRequestException("after", after, "the number of an event, or 0");
     }
     RemoteSubscription<E> subscription = new RemoteSubscription<>(feed(), after, source, listener);
-    if (!subscriptions.offer(subscription)) {
+    if (!subscriptions.add(subscription)) {
       throw new RateLimitedException(
           "this client has reached its limit of %d subscriptions; close one, or share it"
               .formatted(MAX_SUBSCRIPTIONS),

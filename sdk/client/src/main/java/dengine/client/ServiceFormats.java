@@ -24,12 +24,22 @@ final class ServiceFormats {
 
   /// @throws InvalidRequestException if the command or its result has an unsupported type
   Format of(Command<?> command) {
-    return commands.computeIfAbsent(command.getClass(), type -> format(type, Command.class));
+    return cached(commands, command.getClass(), Command.class);
   }
 
   /// @throws InvalidRequestException if the query or its result has an unsupported type
   Format of(Query<?> query) {
-    return queries.computeIfAbsent(query.getClass(), type -> format(type, Query.class));
+    return cached(queries, query.getClass(), Query.class);
+  }
+
+  /// Avoids `computeIfAbsent`, in which callers would queue for a monitor.
+  private Format cached(Map<Class<?>, Format> formats, Class<?> type, Class<?> role) {
+    Format format = formats.get(type);
+    if (format == null) {
+      format = format(type, role);
+      formats.putIfAbsent(type, format);
+    }
+    return format;
   }
 
   private static Format format(Class<?> type, Class<?> kind) {

@@ -2,6 +2,7 @@ package dengine.client;
 
 import dengine.api.AsyncClient;
 import dengine.api.Client;
+import dengine.api.lock.BargingLock;
 import dengine.client.connection.Loops;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -14,10 +15,11 @@ final class StandbyClient {
 
   private static final long BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+  private final BargingLock lock = new BargingLock();
   private final ClientLoop loop;
   private volatile boolean probing;
 
-  // Guarded by `this`, so that no client connects after close().
+  // Guarded by the lock, so that no client connects after close().
   private @Nullable Supplier<Client> connect;
   private @Nullable Client client;
   private long probedAt;
@@ -29,25 +31,33 @@ final class StandbyClient {
   }
 
   /// Returns the standby if the loop has not run the probe that an earlier call submitted.
-  synchronized Optional<AsyncClient> ifBlocked() {
-    if (!probing) {
-      probing = true;
-      probedAt = loop.nanoTime();
-      Loops.submit(loop, () -> probing = false);
-    } else if (connect != null && loop.nanoTime() - probedAt > BLOCKED_NANOS) {
-      if (client == null) {
-        client = connect.get();
+  Optional<AsyncClient> ifBlocked() {
+    lock.lock();
+    try {
+      if (!probing) {
+        probing = true;
+        probedAt = loop.nanoTime();
+        Loops.submit(loop, () -> probing = false);
+      } else if (connect != null && loop.nanoTime() - probedAt > BLOCKED_NANOS) {
+        if (client == null) {
+          client = connect.get();
+        }
+        return Optional.of(client.async());
       }
-      return Optional.of(client.async());
+      return Optional.empty();
+    } finally {
+      lock.unlock();
     }
-    return Optional.empty();
   }
 
   void close() {
     Client connected;
-    synchronized (this) {
+    lock.lock();
+    try {
       connect = null;
       connected = client;
+    } finally {
+      lock.unlock();
     }
     if (connected != null) {
       connected.close();

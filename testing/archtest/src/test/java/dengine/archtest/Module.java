@@ -10,8 +10,9 @@ import java.util.Set;
 enum Module {
   RAFT,
   API,
-  ENGINE(RAFT),
-  STORAGE(ENGINE, RAFT),
+  // These two need API only for its internal utilities, such as the locks.
+  ENGINE(RAFT, API),
+  STORAGE(ENGINE, RAFT, API),
   // Never RAFT: a user's state machine must be able to do all that ours does.
   KV(ENGINE, API),
   // A store of choice: never RAFT either.

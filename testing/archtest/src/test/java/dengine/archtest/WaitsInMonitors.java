@@ -53,7 +53,7 @@ final class WaitsInMonitors extends ArchCondition<JavaClass> {
     }
   }
 
-  private static ClassModel read(JavaClass type) {
+  static ClassModel read(JavaClass type) {
     try (InputStream in = type.getSource().orElseThrow().getUri().toURL().openStream()) {
       return ClassFile.of().parse(in.readAllBytes());
     } catch (IOException e) {

@@ -1,5 +1,6 @@
 package dengine.engine.application;
 
+import dengine.api.lock.BargingLock;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -9,13 +10,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Lets a node's services keep it from being ready. Thread-safe; the monitor keeps the reasons and
+/// Lets a node's services keep it from being ready. Thread-safe; the lock keeps the reasons and
 /// the future consistent.
 public final class ServiceReadiness {
   /// @param reason for probes, which anyone may read
   /// @param explanation for the application, so it may contain data
   private record Hold(String reason, String explanation) {}
 
+  private final BargingLock lock = new BargingLock();
   private final Map<String, Hold> holds = new TreeMap<>();
   private CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
 
@@ -23,24 +25,39 @@ public final class ServiceReadiness {
   public ServiceReadiness() {}
 
   /// Sets why a service is not ready.
-  public synchronized void hold(String service, String reason, String explanation) {
-    if (holds.isEmpty()) {
-      released = new CompletableFuture<>();
+  public void hold(String service, String reason, String explanation) {
+    lock.lock();
+    try {
+      if (holds.isEmpty()) {
+        released = new CompletableFuture<>();
+      }
+      String prefix = "service " + service + ": ";
+      holds.put(service, new Hold(prefix + reason, prefix + explanation));
+    } finally {
+      lock.unlock();
     }
-    String prefix = "service " + service + ": ";
-    holds.put(service, new Hold(prefix + reason, prefix + explanation));
   }
 
   /// A service is ready, or has stopped.
-  public synchronized void release(String service) {
-    if (holds.remove(service) != null && holds.isEmpty()) {
-      released.complete(true);
+  public void release(String service) {
+    lock.lock();
+    try {
+      if (holds.remove(service) != null && holds.isEmpty()) {
+        released.complete(true);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /// Why the first service is not ready.
-  public synchronized Optional<String> reason() {
-    return holds.values().stream().findFirst().map(Hold::reason);
+  public Optional<String> reason() {
+    lock.lock();
+    try {
+      return holds.values().stream().findFirst().map(Hold::reason);
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Waits for all services, and returns why one is still not ready.
@@ -56,11 +73,21 @@ public final class ServiceReadiness {
     }
   }
 
-  private synchronized CompletableFuture<Boolean> released() {
-    return released;
+  private CompletableFuture<Boolean> released() {
+    lock.lock();
+    try {
+      return released;
+    } finally {
+      lock.unlock();
+    }
   }
 
-  private synchronized Optional<String> explanation() {
-    return holds.values().stream().findFirst().map(Hold::explanation);
+  private Optional<String> explanation() {
+    lock.lock();
+    try {
+      return holds.values().stream().findFirst().map(Hold::explanation);
+    } finally {
+      lock.unlock();
+    }
   }
 }

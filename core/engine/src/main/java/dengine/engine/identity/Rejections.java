@@ -1,5 +1,6 @@
 package dengine.engine.identity;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.logging.SafeLogger;
 import java.lang.System.Logger;
 import java.util.LinkedHashMap;
@@ -9,7 +10,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /// The connections that a node has rejected lately, and its own that were rejected, for the log and
-/// the status. Synchronized, because every connection may have its own thread.
+/// the status. It has a lock, because every connection may have its own thread.
 final class Rejections {
 
   private static final Logger LOG = SafeLogger.of(Rejections.class.getName());
@@ -29,6 +30,7 @@ final class Rejections {
 
   private record Entry(String text, long time, long loggedAt) {}
 
+  private final BargingLock lock = new BargingLock();
   private final int self;
   private final Map<Key, Entry> entries = new LinkedHashMap<>();
 
@@ -74,15 +76,20 @@ final class Rejections {
   }
 
   /// Returns whether a log line is due.
-  private synchronized boolean put(Key key, String text, long now) {
-    entries.values().removeIf(entry -> now - entry.time > LOG_NANOS);
-    Entry before = entries.get(key);
-    if (before == null && entries.size() >= MAX_ENTRIES) {
-      return false;
+  private boolean put(Key key, String text, long now) {
+    lock.lock();
+    try {
+      entries.values().removeIf(entry -> now - entry.time > LOG_NANOS);
+      Entry before = entries.get(key);
+      if (before == null && entries.size() >= MAX_ENTRIES) {
+        return false;
+      }
+      long loggedAt = before == null || now - before.loggedAt >= LOG_NANOS ? now : before.loggedAt;
+      entries.put(key, new Entry(text, now, loggedAt));
+      return before == null || loggedAt != before.loggedAt;
+    } finally {
+      lock.unlock();
     }
-    long loggedAt = before == null || now - before.loggedAt >= LOG_NANOS ? now : before.loggedAt;
-    entries.put(key, new Entry(text, now, loggedAt));
-    return before == null || loggedAt != before.loggedAt;
   }
 
   boolean wasRejectedAsReplaced() {
@@ -90,9 +97,14 @@ final class Rejections {
   }
 
   /// Whether this peer currently rejects this node for this reason.
-  synchronized boolean isRejectedBy(int peer, Rejection why, long now) {
-    Entry entry = entries.get(new Key(peer, why, true));
-    return entry != null && now - entry.time < CURRENT_NANOS;
+  boolean isRejectedBy(int peer, Rejection why, long now) {
+    lock.lock();
+    try {
+      Entry entry = entries.get(new Key(peer, why, true));
+      return entry != null && now - entry.time < CURRENT_NANOS;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Whether any peer currently rejects this node for this reason.
@@ -111,10 +123,15 @@ final class Rejections {
     return current(key -> key.isOwn || key.why != Rejection.REMOVED, now);
   }
 
-  private synchronized List<String> current(Predicate<Key> wanted, long now) {
-    return entries.entrySet().stream()
-        .filter(it -> wanted.test(it.getKey()) && now - it.getValue().time < CURRENT_NANOS)
-        .map(it -> it.getValue().text)
-        .toList();
+  private List<String> current(Predicate<Key> wanted, long now) {
+    lock.lock();
+    try {
+      return entries.entrySet().stream()
+          .filter(it -> wanted.test(it.getKey()) && now - it.getValue().time < CURRENT_NANOS)
+          .map(it -> it.getValue().text)
+          .toList();
+    } finally {
+      lock.unlock();
+    }
   }
 }

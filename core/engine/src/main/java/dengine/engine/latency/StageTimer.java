@@ -1,6 +1,6 @@
 package dengine.engine.latency;
 
-import dengine.engine.lock.BargingLock;
+import dengine.api.lock.BargingLock;
 import dengine.engine.spi.Clock;
 import java.util.function.LongConsumer;
 

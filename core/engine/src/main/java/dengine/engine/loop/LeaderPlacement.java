@@ -1,5 +1,6 @@
 package dengine.engine.loop;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.logging.SafeLogger;
 import dengine.engine.spi.MetaStore;
@@ -39,6 +40,7 @@ public final class LeaderPlacement {
   private static final long MAX_URGENT_BACKOFF = 15 * SECOND;
   private static final long URGENT_RETRY = SECOND / 50;
 
+  private final BargingLock lock = new BargingLock();
   private final int self;
   private final Raft raft;
   private final EventLoop loop;
@@ -95,17 +97,25 @@ public final class LeaderPlacement {
   }
 
   /// Whether this node might be drained after a restart. Any thread.
-  public synchronized boolean isPersistent() {
-    return persistent || onDisk;
+  public boolean isPersistent() {
+    lock.lock();
+    try {
+      return persistent || onDisk;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Starts or ends a drain. The future completes once that is stored. Any thread.
   public CompletableFuture<Void> drain(boolean out, boolean persist) {
     CompletableFuture<Void> stored = new CompletableFuture<>();
     boolean changes = drained != out;
-    synchronized (this) {
+    lock.lock();
+    try {
       drained = out;
       persistent = out && (persist || persistent);
+    } finally {
+      lock.unlock();
     }
     loop.run(
         () -> {
@@ -128,12 +138,15 @@ public final class LeaderPlacement {
   /// Stores the latest of concurrent requests. Runs on the log writer's thread.
   private void storeDrain(MetaStore meta) {
     boolean wanted;
-    synchronized (this) {
+    lock.lock();
+    try {
       wanted = persistent;
       if (wanted == onDisk) {
         return;
       }
       onDisk = true; // until it is known not to be
+    } finally {
+      lock.unlock();
     }
     meta.setDrained(wanted);
     onDisk = wanted;

@@ -2,6 +2,7 @@ package dengine.engine.loop;
 
 import dengine.engine.spi.Clock;
 import dengine.raft.RoleChange;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// The role and the lease of a node, for readers on any thread. Only turns of the event loop write
 /// it.
@@ -29,7 +30,7 @@ public final class LeadershipView {
   private volatile long committed;
 
   /// The term in which other nodes serve callers with this node's help; 0 for none.
-  private volatile long helps;
+  private final AtomicLong helps = new AtomicLong();
 
   LeadershipView(RoleChange role, Clock clock) {
     this.role = role;
@@ -61,10 +62,8 @@ public final class LeadershipView {
   /// Another node is about to serve callers. It may have applied more than this one, so from now on
   /// a lease is not enough to read here.
   public void help(long term) {
-    if (helps != term) {
-      synchronized (this) {
-        helps = Math.max(helps, term);
-      }
+    if (helps.get() != term) {
+      helps.accumulateAndGet(term, Math::max);
     }
   }
 
@@ -72,7 +71,8 @@ public final class LeadershipView {
   ///
   /// @param applied index of the last entry that this node has applied
   public boolean mayBeBehindOthers(long applied) {
-    return helps != 0 && helps == role.term() && applied < committed;
+    long term = helps.get();
+    return term != 0 && term == role.term() && applied < committed;
   }
 
   void announce(RoleChange change) {

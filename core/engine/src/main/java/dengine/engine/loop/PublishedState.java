@@ -1,10 +1,10 @@
 package dengine.engine.loop;
 
+import dengine.api.lock.GuardedSet;
 import dengine.engine.Watching;
 import dengine.engine.logging.SafeLogger;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -22,7 +22,7 @@ final class PublishedState<T> {
 
   private final Executor carrier;
   private final int maxWaiting;
-  private final List<Subscriber> subscribers = new CopyOnWriteArrayList<>();
+  private final GuardedSet<Subscriber> subscribers = new GuardedSet<>();
   private volatile Versioned<T> current;
 
   /// @param maxWaiting the maximum number of states that wait for one callback; 1 keeps the newest

@@ -1,5 +1,6 @@
 package dengine.engine.replica;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.replica.PeerReport.ClockCheck;
 import dengine.engine.spi.Clock;
 import dengine.raft.Membership;
@@ -90,13 +91,14 @@ public final class MajorityClock {
     }
   }
 
+  private final BargingLock lock = new BargingLock();
   private final int self;
   private final Clock clock;
   private final Runnable sendReports;
   private final Map<Integer, Reading> peers = new ConcurrentHashMap<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-  // Changed under the lock of `this`, which is only taken after a step.
+  // Changed under the lock, which is only taken after a step.
   private volatile Step step;
   private volatile int asked;
   private long askedAt;
@@ -267,18 +269,23 @@ public final class MajorityClock {
   }
 
   /// Reads the clocks again, because a pause between two readings looks like a step.
-  private synchronized Sample noticeStep() {
-    long own = clock.wallMillis(); // first, so that a pause cannot put the time ahead
-    long now = clock.nanoTime();
-    long offset = offset(own, now);
-    Step last = step;
-    if (Math.abs(offset - last.offset) > TOLERANCE_MILLIS) {
-      // A drifting clock must not prolong a wait forever if a peer is heard, but gets no check.
-      boolean isAwaited = repeats != 0 && now - last.deadline < 0;
-      long deadline = isAwaited ? last.deadline : now + CONFIRMATION_NANOS;
-      step = new Step(last.number + 1, offset, deadline);
+  private Sample noticeStep() {
+    lock.lock();
+    try {
+      long own = clock.wallMillis(); // first, so that a pause cannot put the time ahead
+      long now = clock.nanoTime();
+      long offset = offset(own, now);
+      Step last = step;
+      if (Math.abs(offset - last.offset) > TOLERANCE_MILLIS) {
+        // A drifting clock must not prolong a wait forever if a peer is heard, but gets no check.
+        boolean isAwaited = repeats != 0 && now - last.deadline < 0;
+        long deadline = isAwaited ? last.deadline : now + CONFIRMATION_NANOS;
+        step = new Step(last.number + 1, offset, deadline);
+      }
+      return new Sample(own, now, step);
+    } finally {
+      lock.unlock();
     }
-    return new Sample(own, now, step);
   }
 
   private static long offset(long wallMillis, long nanoTime) {
@@ -286,18 +293,23 @@ public final class MajorityClock {
   }
 
   /// Asks the peers about a step, once. Returns whether the answers are worth waiting for.
-  private synchronized boolean awaitsAnswers(Step latest, long now) {
-    if (now - latest.deadline >= 0) {
-      return false;
+  private boolean awaitsAnswers(Step latest, long now) {
+    lock.lock();
+    try {
+      if (now - latest.deadline >= 0) {
+        return false;
+      }
+      int inARow = repeats;
+      if (latest.number - asked > 0) {
+        inARow = now - askedAt < REPEAT_NANOS ? inARow + 1 : 1;
+        repeats = inARow;
+        asked = latest.number;
+        askedAt = now;
+        sendReports.run();
+      }
+      return inARow <= MAX_REPEATS;
+    } finally {
+      lock.unlock();
     }
-    int inARow = repeats;
-    if (latest.number - asked > 0) {
-      inARow = now - askedAt < REPEAT_NANOS ? inARow + 1 : 1;
-      repeats = inARow;
-      asked = latest.number;
-      askedAt = now;
-      sendReports.run();
-    }
-    return inARow <= MAX_REPEATS;
   }
 }

@@ -1,5 +1,6 @@
 package dengine.engine.snapshot;
 
+import dengine.api.lock.GuardedSet;
 import dengine.engine.NodeException;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
@@ -27,8 +28,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Queue;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -99,7 +98,7 @@ public final class SnapshotTaker implements Applier.Progress {
   private volatile long deadlineReachedAfter = -1;
 
   private volatile Optional<Throwable> lastFailure = Optional.empty();
-  private final Queue<Erasure> erasures = new ArrayBlockingQueue<>(MAX_ERASURES);
+  private final GuardedSet<Erasure> erasures = new GuardedSet<>(MAX_ERASURES);
   private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private volatile Consumer<DigestMismatchException> onMismatch = unused -> {};
 
@@ -374,7 +373,7 @@ public final class SnapshotTaker implements Applier.Progress {
 
   /// Runs an erasure after the earlier ones. Any thread.
   void add(Erasure erasure) {
-    if (!erasures.offer(erasure)) {
+    if (!erasures.add(erasure)) {
       erasure.result.complete(List.of(MAX_ERASURES + " earlier erasures have yet to finish"));
     } else if (closing) {
       failRequests();

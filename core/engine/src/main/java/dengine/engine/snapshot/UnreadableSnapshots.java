@@ -1,5 +1,6 @@
 package dengine.engine.snapshot;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.file.WatchedFiles;
 import dengine.engine.logging.SafeLogger;
 import dengine.engine.spi.SnapshotStore;
@@ -20,10 +21,11 @@ final class UnreadableSnapshots {
 
   private static final Logger LOG = SafeLogger.of(UnreadableSnapshots.class.getName());
 
+  private final BargingLock lock = new BargingLock();
   private final int node;
   private final SnapshotStore store;
 
-  /// Immutable; replaced under the monitor.
+  /// Immutable; replaced under the lock.
   private volatile List<Position> unreadable = List.of();
 
   private volatile @Nullable Position suspected;
@@ -63,17 +65,27 @@ final class UnreadableSnapshots {
   }
 
   /// This snapshot was written again.
-  synchronized void remove(Position position) {
-    if (unreadable.contains(position)) {
-      unreadable = unreadable.stream().filter(it -> !it.equals(position)).toList();
+  void remove(Position position) {
+    lock.lock();
+    try {
+      if (unreadable.contains(position)) {
+        unreadable = unreadable.stream().filter(it -> !it.equals(position)).toList();
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /// Adds a position, and drops those of deleted snapshots.
-  private synchronized void mark(Position position) {
-    List<Position> there = store.list().stream().map(it -> it.point().position()).toList();
-    Stream<Position> known = unreadable.stream().filter(it -> !it.equals(position));
-    unreadable = Stream.concat(known.filter(there::contains), Stream.of(position)).toList();
+  private void mark(Position position) {
+    lock.lock();
+    try {
+      List<Position> there = store.list().stream().map(it -> it.point().position()).toList();
+      Stream<Position> known = unreadable.stream().filter(it -> !it.equals(position));
+      unreadable = Stream.concat(known.filter(there::contains), Stream.of(position)).toList();
+    } finally {
+      lock.unlock();
+    }
   }
 
   boolean contains(Position position) {

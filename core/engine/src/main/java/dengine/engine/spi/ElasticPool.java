@@ -1,6 +1,6 @@
 package dengine.engine.spi;
 
-import dengine.engine.lock.BargingLock;
+import dengine.api.lock.BargingLock;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;

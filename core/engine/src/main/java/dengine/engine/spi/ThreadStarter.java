@@ -1,5 +1,6 @@
 package dengine.engine.spi;
 
+import dengine.api.lock.BargingLock;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.locks.LockSupport;
@@ -11,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 final class ThreadStarter {
   private static final long RETRY_NANOS = 100_000_000;
 
-  // Guarded by this object's lock.
+  private final BargingLock lock = new BargingLock();
+
+  // Guarded by the lock.
   private final Queue<Runnable> requests = new ArrayDeque<>();
   private int users;
   private @Nullable Thread thread;
@@ -19,30 +22,45 @@ final class ThreadStarter {
   /// Keeps the starter running until [#release].
   ///
   /// @throws OutOfMemoryError if its own thread cannot start
-  synchronized void retain() {
-    if (thread == null) {
-      thread =
-          Thread.ofPlatform()
-              .name("dengine-starter")
-              .daemon()
-              .inheritInheritableThreadLocals(false)
-              .start(this::run);
+  void retain() {
+    lock.lock();
+    try {
+      if (thread == null) {
+        thread =
+            Thread.ofPlatform()
+                .name("dengine-starter")
+                .daemon()
+                .inheritInheritableThreadLocals(false)
+                .start(this::run);
+      }
+      users++;
+    } finally {
+      lock.unlock();
     }
-    users++;
   }
 
-  synchronized void release() {
-    if (--users == 0) {
-      requests.clear();
-      LockSupport.unpark(thread);
+  void release() {
+    lock.lock();
+    try {
+      if (--users == 0) {
+        requests.clear();
+        LockSupport.unpark(thread);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /// Runs a task that starts a thread, and retries it while the process is out of threads.
-  synchronized void request(Runnable start) {
-    if (users > 0) {
-      requests.add(start);
-      LockSupport.unpark(thread);
+  void request(Runnable start) {
+    lock.lock();
+    try {
+      if (users > 0) {
+        requests.add(start);
+        LockSupport.unpark(thread);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -55,7 +73,8 @@ final class ThreadStarter {
   /// Returns null if this thread is to end.
   private @Nullable Runnable next() {
     while (true) {
-      synchronized (this) {
+      lock.lock();
+      try {
         if (users == 0) {
           thread = null;
           return null;
@@ -63,6 +82,8 @@ final class ThreadStarter {
         if (!requests.isEmpty()) {
           return requests.remove();
         }
+      } finally {
+        lock.unlock();
       }
       var unused = Thread.interrupted(); // the dormant workers depend on this thread
       LockSupport.park(this);

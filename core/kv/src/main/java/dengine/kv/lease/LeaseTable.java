@@ -5,6 +5,7 @@ import dengine.api.InvalidRequestException;
 import dengine.api.LeaseRequest;
 import dengine.api.LeaseStatus;
 import dengine.api.NotFoundException;
+import dengine.api.lock.BargingLock;
 import dengine.kv.dedup.DeduplicationCache;
 import dengine.kv.dedup.Deduplicator;
 import dengine.kv.encoding.StoredDeadline;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The key leases of a store, and the keys attached to each. A lease ends with the first entry
@@ -90,13 +92,17 @@ public final class LeaseTable {
 
   /// Ordered by when they end.
   private static final class Lease implements Comparable<Lease> {
+    /// Leases share their locks, because a lock takes about as much memory as a lease.
+    private static final List<BargingLock> LOCKS =
+        Stream.generate(BargingLock::new).limit(256).toList();
+
     final long id;
     final long ttl;
 
     /// Changed only while the lease is not in the order of deadlines.
     volatile long deadline;
 
-    /// Guarded by the lease.
+    /// Guarded by [#guard].
     final NavigableSet<Bytes> keys = new TreeSet<>();
 
     /// Of a client's session. Other threads may only ask for their size.
@@ -106,6 +112,10 @@ public final class LeaseTable {
       this.id = id;
       this.ttl = ttl;
       this.deadline = deadline;
+    }
+
+    BargingLock guard() {
+      return LOCKS.get(Math.floorMod(id, LOCKS.size()));
     }
 
     @Override
@@ -124,12 +134,22 @@ public final class LeaseTable {
       return Long.hashCode(id);
     }
 
-    synchronized List<Bytes> sortedKeys() {
-      return new ArrayList<>(keys);
+    List<Bytes> sortedKeys() {
+      guard().lock();
+      try {
+        return new ArrayList<>(keys);
+      } finally {
+        guard().unlock();
+      }
     }
 
-    synchronized @Nullable Bytes firstKey(Bytes from) {
-      return keys.ceiling(from);
+    @Nullable Bytes firstKey(Bytes from) {
+      guard().lock();
+      try {
+        return keys.ceiling(from);
+      } finally {
+        guard().unlock();
+      }
     }
 
     LeaseStatus status(long time, boolean withKeys) {
@@ -152,12 +172,22 @@ public final class LeaseTable {
       return known == null || known.owner() == owner;
     }
 
-    synchronized int keyCount() {
-      return keys.size();
+    int keyCount() {
+      guard().lock();
+      try {
+        return keys.size();
+      } finally {
+        guard().unlock();
+      }
     }
 
-    synchronized boolean isOnlyASession() {
-      return session != null && keys.isEmpty();
+    boolean isOnlyASession() {
+      guard().lock();
+      try {
+        return session != null && keys.isEmpty();
+      } finally {
+        guard().unlock();
+      }
     }
 
     long digest() {
@@ -395,10 +425,13 @@ public final class LeaseTable {
     removed(before, key);
     Lease lease = leaseOf(now);
     if (lease != null) {
-      synchronized (lease) {
+      lease.guard().lock();
+      try {
         if (lease.keys.add(key)) {
           keyBytes += bytesOf(key.length());
         }
+      } finally {
+        lease.guard().unlock();
       }
     }
   }
@@ -411,10 +444,13 @@ public final class LeaseTable {
   public void removed(long before, Bytes key) {
     Lease lease = leaseOf(before);
     if (lease != null) {
-      synchronized (lease) {
+      lease.guard().lock();
+      try {
         if (lease.keys.remove(key)) {
           keyBytes -= bytesOf(key.length());
         }
+      } finally {
+        lease.guard().unlock();
       }
     }
   }

@@ -1,6 +1,8 @@
 package dengine.kv.memory;
 
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// Epoch pins: the revisions at which multi-key reads and views work, so that the writer frees no
@@ -24,7 +26,7 @@ final class Pins {
 
   /// More cells, made when all of these are taken. The chain grows to the largest number of
   /// simultaneous readers.
-  private volatile @Nullable Pins overflow;
+  private final AtomicReference<@Nullable Pins> overflow = new AtomicReference<>();
 
   /// Pins this revision.
   ///
@@ -51,7 +53,7 @@ final class Pins {
   /// The oldest pinned revision, or `published` if none is older.
   long oldest(long published) {
     long oldest = published;
-    for (Pins pins = this; pins != null; pins = pins.overflow) {
+    for (Pins pins = this; pins != null; pins = pins.overflow.get()) {
       for (int i = 0; i < CELLS; i++) {
         long pinned = pins.cells.get(i * STRIDE);
         if (pinned != FREE) {
@@ -62,13 +64,10 @@ final class Pins {
     return oldest;
   }
 
-  // Locked because two readers may find all cells taken at once; that is rare, and the lock short.
-  private synchronized Pins overflow() {
-    Pins next = overflow;
-    if (next == null) {
-      next = new Pins();
-      overflow = next;
+  private Pins overflow() {
+    if (overflow.get() == null) {
+      overflow.compareAndSet(null, new Pins());
     }
-    return next;
+    return Objects.requireNonNull(overflow.get());
   }
 }

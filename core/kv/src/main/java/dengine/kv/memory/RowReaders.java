@@ -1,12 +1,11 @@
 package dengine.kv.memory;
 
 import dengine.api.RateLimitedException;
+import dengine.api.lock.GuardedSet;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import dengine.kv.rows.RowView;
 import java.time.Duration;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
@@ -30,7 +29,7 @@ public final class RowReaders {
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
-  private final Set<Reader> open = ConcurrentHashMap.newKeySet();
+  private final GuardedSet<Reader> open = new GuardedSet<>();
   private volatile Turnover total = Turnover.NONE;
   private volatile int restores;
   private volatile long permittedBytes;

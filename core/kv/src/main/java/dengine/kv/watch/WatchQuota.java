@@ -1,6 +1,7 @@
 package dengine.kv.watch;
 
 import dengine.api.RateLimitedException;
+import dengine.api.lock.BargingLock;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.time.Duration;
 final class WatchQuota {
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
+  private final BargingLock lock = new BargingLock();
   private final int maxCount;
   private final long maxBytes;
   private int count;
@@ -21,24 +23,40 @@ final class WatchQuota {
   }
 
   /// @throws RateLimitedException if there is no capacity for the watch
-  synchronized void acquire(Watcher watcher) {
-    if (count >= maxCount) {
-      throw exceeded("max_watcher_count = " + maxCount);
+  void acquire(Watcher watcher) {
+    lock.lock();
+    try {
+      if (count >= maxCount) {
+        throw exceeded("max_watcher_count = " + maxCount);
+      }
+      if (bytes + watcher.bytes() > maxBytes) {
+        throw exceeded(
+            maxBytes + " bytes, which grows with the memory budget (by default the heap)");
+      }
+      count++;
+      bytes += watcher.bytes();
+    } finally {
+      lock.unlock();
     }
-    if (bytes + watcher.bytes() > maxBytes) {
-      throw exceeded(maxBytes + " bytes, which grows with the memory budget (by default the heap)");
-    }
-    count++;
-    bytes += watcher.bytes();
   }
 
-  synchronized void release(Watcher watcher) {
-    count--;
-    bytes -= watcher.bytes();
+  void release(Watcher watcher) {
+    lock.lock();
+    try {
+      count--;
+      bytes -= watcher.bytes();
+    } finally {
+      lock.unlock();
+    }
   }
 
-  synchronized int count() {
-    return count;
+  int count() {
+    lock.lock();
+    try {
+      return count;
+    } finally {
+      lock.unlock();
+    }
   }
 
   private static RateLimitedException exceeded(String limit) {

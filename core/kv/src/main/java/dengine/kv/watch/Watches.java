@@ -9,6 +9,7 @@ import dengine.api.RateLimitedException;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
+import dengine.api.lock.GuardedSet;
 import dengine.api.log.SafeLogger;
 import dengine.api.spi.WatchHandles;
 import dengine.engine.memory.MemoryShare;
@@ -20,9 +21,7 @@ import dengine.kv.history.Skip;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
@@ -400,7 +399,7 @@ public final class Watches implements AutoCloseable {
   /// @hidden
   public final class Dispatch {
 
-    private final Set<Watcher> open = ConcurrentHashMap.newKeySet();
+    private final GuardedSet<Watcher> open = new GuardedSet<>();
 
     private Dispatch() {}
 

@@ -1,5 +1,6 @@
 package dengine.storage.file;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.file.PortableFiles;
 import dengine.engine.logging.SafeLogger;
 import dengine.storage.Disk;
@@ -31,6 +32,7 @@ public final class BackgroundDeletion {
   /// short delay for others, so that new files never outrun the deletion of old ones.
   private static final int MAX_QUEUED = 4;
 
+  private final BargingLock lock = new BargingLock();
   private final Path directory;
   private final Disk disk;
   private final boolean inBackground;
@@ -131,16 +133,22 @@ public final class BackgroundDeletion {
   /// the rest.
   public void close() {
     closed = true;
-    synchronized (this) {
+    lock.lock();
+    try {
       queue.clear();
+    } finally {
+      lock.unlock();
     }
     awaitThread();
   }
 
   private void awaitThread() {
     Thread last;
-    synchronized (this) {
+    lock.lock();
+    try {
       last = thread;
+    } finally {
+      lock.unlock();
     }
     boolean interrupted = false;
     while (last != null && last.isAlive()) {
@@ -156,22 +164,27 @@ public final class BackgroundDeletion {
   }
 
   /// Whether the thread, or the next start, deletes the file.
-  private synchronized boolean enqueue(Path file) {
-    if (closed) {
-      return true;
-    }
-    if (queue.size() >= MAX_QUEUED) {
-      return false;
-    }
-    if (thread == null) {
-      try {
-        thread = Thread.ofPlatform().daemon().name("dengine-disposal").start(this::run);
-      } catch (OutOfMemoryError noThread) {
+  private boolean enqueue(Path file) {
+    lock.lock();
+    try {
+      if (closed) {
+        return true;
+      }
+      if (queue.size() >= MAX_QUEUED) {
         return false;
       }
+      if (thread == null) {
+        try {
+          thread = Thread.ofPlatform().daemon().name("dengine-disposal").start(this::run);
+        } catch (OutOfMemoryError noThread) {
+          return false;
+        }
+      }
+      queue.add(file); // the new thread cannot miss it: it polls under the same lock
+      return true;
+    } finally {
+      lock.unlock();
     }
-    queue.add(file); // the new thread cannot miss it: it polls under the same monitor
-    return true;
   }
 
   private void run() {
@@ -190,12 +203,17 @@ public final class BackgroundDeletion {
     }
   }
 
-  private synchronized @Nullable Path next() {
-    Path file = closed ? null : queue.poll();
-    if (file == null) {
-      thread = null;
+  private @Nullable Path next() {
+    lock.lock();
+    try {
+      Path file = closed ? null : queue.poll();
+      if (file == null) {
+        thread = null;
+      }
+      return file;
+    } finally {
+      lock.unlock();
     }
-    return file;
   }
 
   private void deleteNow(Path file) {

@@ -1,5 +1,6 @@
 package dengine.storage.snapshot;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.file.DiscardableSnapshots;
 import dengine.engine.file.ErasableSnapshots;
 import dengine.engine.file.WatchedFiles;
@@ -28,17 +29,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Keeps the snapshots of a node in the data directory, each as one file or as a manifest with
-/// parts. Several threads use the store; the monitor guards its lists, and no state is read or
+/// parts. Several threads use the store; the lock guards its lists, and no state is read or
 /// written under it.
 public final class FileSnapshotStore
     implements SnapshotStore, WatchedFiles, DiscardableSnapshots, ErasableSnapshots {
 
+  private final BargingLock lock = new BargingLock();
   private final Disk disk;
   private final Path directory;
   private final Identity owner;
@@ -46,7 +47,7 @@ public final class FileSnapshotStore
   private final FreeSpaceReserve reserve;
   private final TreeMap<Position, Snapshot> finished = new TreeMap<>(SnapshotNames.BY_INDEX);
 
-  /// A copy of [#finished]. The event loop lists snapshots, and must not wait for the monitor.
+  /// A copy of [#finished]. The event loop lists snapshots, and must not wait for the lock.
   private volatile List<Snapshot> listed;
 
   private final List<DamagedSnapshot> corruptSnapshots = new ArrayList<>();
@@ -59,8 +60,8 @@ public final class FileSnapshotStore
       new TreeMap<>(SnapshotNames.BY_INDEX);
 
   /// Held while snapshots are named or deleted, so that [#partsOnDisk] follows the directory. The
-  /// monitor cannot do that, because opening a snapshot must not wait for a sync.
-  private final ReentrantLock publishing = new ReentrantLock();
+  /// other lock cannot do that, because opening a snapshot must not wait for a sync.
+  private final BargingLock publishing = new BargingLock();
 
   /// Number of open readers of each snapshot. A deleted snapshot gets no new ones.
   private final Map<Position, Integer> readers = new HashMap<>();
@@ -184,8 +185,11 @@ public final class FileSnapshotStore
 
   private void requireFiles(Position position) {
     List<SnapshotPart> itsParts;
-    synchronized (this) {
+    lock.lock();
+    try {
       itsParts = partsOnDisk.getOrDefault(position, List.of());
+    } finally {
+      lock.unlock();
     }
     List<SnapshotPart> missing = itsParts.stream().filter(it -> isGone(parts.path(it))).toList();
     missing.forEach(parts::markMissing);
@@ -248,7 +252,8 @@ public final class FileSnapshotStore
   @Override
   public Reading open(Position position) {
     Path path = path(position);
-    synchronized (this) {
+    lock.lock();
+    try {
       if (!finished.containsKey(position)) {
         throw new StorageException.IoFailure("open", path, new NoSuchFileException("no snapshot"));
       }
@@ -257,17 +262,22 @@ public final class FileSnapshotStore
       parts.hold(partsOf(opened));
       readers.merge(position, 1, Integer::sum);
       return opened;
+    } finally {
+      lock.unlock();
     }
   }
 
   private void release(Position position, Reading closed) {
     parts.release(partsOf(closed));
     Path unread = null;
-    synchronized (this) {
+    lock.lock();
+    try {
       readers.computeIfPresent(position, (unused, count) -> count == 1 ? null : count - 1);
       if (!readers.containsKey(position)) {
         unread = deletedWithReaders.remove(position);
       }
+    } finally {
+      lock.unlock();
     }
     if (unread != null) {
       deletion.delete(unread);
@@ -276,11 +286,14 @@ public final class FileSnapshotStore
 
   /// Frees the space of a deleted snapshot once it has no open readers.
   private void deleteUnread(Position position, Path renamed) {
-    synchronized (this) {
+    lock.lock();
+    try {
       if (readers.containsKey(position)) {
         deletedWithReaders.put(position, renamed);
         return;
       }
+    } finally {
+      lock.unlock();
     }
     deletion.delete(renamed);
   }
@@ -310,7 +323,8 @@ public final class FileSnapshotStore
   private void deleteAllBut(int count) {
     List<Path> files = SnapshotNames.newestFirst(DiskErrors.listOrThrow(disk, directory));
     Position oldest;
-    synchronized (this) {
+    lock.lock();
+    try {
       while (finished.size() > count) {
         finished.pollFirstEntry();
       }
@@ -319,6 +333,8 @@ public final class FileSnapshotStore
         return;
       }
       oldest = finished.firstKey();
+    } finally {
+      lock.unlock();
     }
     deleteBefore(oldest, files);
   }
@@ -336,11 +352,14 @@ public final class FileSnapshotStore
     inbox.dropAll();
     deletion.drain();
     Set<Path> retained = new HashSet<>();
-    synchronized (this) {
+    lock.lock();
+    try {
       for (Position position : finished.keySet()) {
         retained.add(path(position));
         partsOnDisk.getOrDefault(position, List.of()).forEach(it -> retained.add(parts.path(it)));
       }
+    } finally {
+      lock.unlock();
     }
     try {
       List<Path> unlisted =
@@ -424,9 +443,12 @@ public final class FileSnapshotStore
   public void finishDiscard() {
     Optional<SnapshotPoint> point = discarded();
     if (point.isPresent()) {
-      synchronized (this) {
+      lock.lock();
+      try {
         finished.clear();
         listed = List.of();
+      } finally {
+        lock.unlock();
       }
       deleteBefore(
           new Position(point.get().position().index() + 1, 1),
@@ -454,10 +476,13 @@ public final class FileSnapshotStore
 
   private void releasePartsBefore(Position oldest) {
     List<SnapshotPart> released = new ArrayList<>();
-    synchronized (this) {
+    lock.lock();
+    try {
       SortedMap<Position, List<SnapshotPart>> deleted = partsOnDisk.headMap(oldest);
       deleted.values().forEach(released::addAll);
       deleted.clear();
+    } finally {
+      lock.unlock();
     }
     parts.release(released);
   }
@@ -504,15 +529,21 @@ public final class FileSnapshotStore
     List<SnapshotPart> replaced;
     publishing.lock();
     try {
-      synchronized (this) {
+      lock.lock();
+      try {
         replaced = partsOnDisk.getOrDefault(position, List.of());
         partsOnDisk.put(position, Stream.concat(replaced.stream(), itsParts.stream()).toList());
+      } finally {
+        lock.unlock();
       }
       rename(temporary, path(position));
-      synchronized (this) {
+      lock.lock();
+      try {
         finished.put(position, snapshot);
         listed = List.copyOf(finished.values());
         partsOnDisk.put(position, itsParts);
+      } finally {
+        lock.unlock();
       }
     } finally {
       publishing.unlock();

@@ -1,5 +1,6 @@
 package dengine.storage.snapshot;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.logging.SafeLogger;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.StorageException;
@@ -21,7 +22,7 @@ import java.util.Set;
 /// snapshot and each unfinished one holds its parts, and a part that nothing holds is deleted.
 ///
 /// A file gets a part's name only after its contents are durable, and never changes afterwards.
-/// Thread-safe. Names change under the monitor, so that the deletion of a part cannot remove a file
+/// Thread-safe. Names change under the lock, so that the deletion of a part cannot remove a file
 /// that another thread has just written for the same part.
 final class PartFiles {
 
@@ -36,6 +37,7 @@ final class PartFiles {
     boolean partlyReceived;
   }
 
+  private final BargingLock lock = new BargingLock();
   private final Disk disk;
   private final Path directory;
   private final BackgroundDeletion deletion;
@@ -58,32 +60,52 @@ final class PartFiles {
   }
 
   /// An unused name, whose file the next start deletes.
-  synchronized Path temporaryPath() {
-    return directory.resolve(SnapshotNames.temporaryPart(++temporaryNames));
+  Path temporaryPath() {
+    lock.lock();
+    try {
+      return directory.resolve(SnapshotNames.temporaryPart(++temporaryNames));
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Holds the parts of a manifest that was found at startup.
-  synchronized void recover(List<SnapshotPart> listed, Set<Path> found) {
-    hold(listed);
-    for (SnapshotPart part : listed) {
-      usage(part).exists = found.contains(path(part));
-      usage(part).partlyReceived = found.contains(partialPath(part));
+  void recover(List<SnapshotPart> listed, Set<Path> found) {
+    lock.lock();
+    try {
+      hold(listed);
+      for (SnapshotPart part : listed) {
+        usage(part).exists = found.contains(path(part));
+        usage(part).partlyReceived = found.contains(partialPath(part));
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /// The files of parts that nothing holds, which a crash has left behind.
-  synchronized List<Path> unused(List<Path> found) {
-    Set<Path> used = new HashSet<>();
-    for (SnapshotPart part : parts.keySet()) {
-      used.add(path(part));
-      used.add(partialPath(part));
+  List<Path> unused(List<Path> found) {
+    lock.lock();
+    try {
+      Set<Path> used = new HashSet<>();
+      for (SnapshotPart part : parts.keySet()) {
+        used.add(path(part));
+        used.add(partialPath(part));
+      }
+      return found.stream().filter(it -> SnapshotNames.isPart(it) && !used.contains(it)).toList();
+    } finally {
+      lock.unlock();
     }
-    return found.stream().filter(it -> SnapshotNames.isPart(it) && !used.contains(it)).toList();
   }
 
   /// Keeps the files of these parts, including those that are added later.
-  synchronized void hold(Collection<SnapshotPart> held) {
-    held.forEach(part -> parts.computeIfAbsent(part, unused -> new Usage()).holders++);
+  void hold(Collection<SnapshotPart> held) {
+    lock.lock();
+    try {
+      held.forEach(part -> parts.computeIfAbsent(part, unused -> new Usage()).holders++);
+    } finally {
+      lock.unlock();
+    }
   }
 
   private Usage usage(SnapshotPart held) {
@@ -91,8 +113,13 @@ final class PartFiles {
   }
 
   /// Whether a held part has a file that is not known to be corrupt.
-  synchronized boolean has(SnapshotPart held) {
-    return usage(held).exists && !usage(held).corrupt;
+  boolean has(SnapshotPart held) {
+    lock.lock();
+    try {
+      return usage(held).exists && !usage(held).corrupt;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Whether [#has] is true after reading the whole file.
@@ -109,68 +136,104 @@ final class PartFiles {
   }
 
   /// The next snapshot that contains this part replaces its file.
-  synchronized void markCorrupt(SnapshotPart part) {
-    Usage usage = parts.get(part);
-    if (usage != null) {
-      usage.corrupt = true;
+  void markCorrupt(SnapshotPart part) {
+    lock.lock();
+    try {
+      Usage usage = parts.get(part);
+      if (usage != null) {
+        usage.corrupt = true;
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /// The file of a held part was deleted, so the next snapshot has to add it again.
-  synchronized void markMissing(SnapshotPart held) {
-    usage(held).exists = false;
+  void markMissing(SnapshotPart held) {
+    lock.lock();
+    try {
+      usage(held).exists = false;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// The size of all files.
-  synchronized long bytes() {
-    long bytes = 0;
-    for (Map.Entry<SnapshotPart, Usage> part : parts.entrySet()) {
-      boolean hasFile = part.getValue().exists || part.getValue().partlyReceived;
-      bytes += hasFile ? part.getKey().bytes() : 0;
+  long bytes() {
+    lock.lock();
+    try {
+      long bytes = 0;
+      for (Map.Entry<SnapshotPart, Usage> part : parts.entrySet()) {
+        boolean hasFile = part.getValue().exists || part.getValue().partlyReceived;
+        bytes += hasFile ? part.getKey().bytes() : 0;
+      }
+      return bytes;
+    } finally {
+      lock.unlock();
     }
-    return bytes;
   }
 
   /// Renames a synced file to a held part. The name is not durable yet.
-  synchronized void adopt(Path file, SnapshotPart held) {
+  void adopt(Path file, SnapshotPart held) {
+    lock.lock();
     try {
-      disk.rename(file, path(held));
-    } catch (IOException e) {
-      throw DiskErrors.of("rename", file, 0, e);
+      try {
+        disk.rename(file, path(held));
+      } catch (IOException e) {
+        throw DiskErrors.of("rename", file, 0, e);
+      }
+      usage(held).exists = true;
+      usage(held).corrupt = false;
+    } finally {
+      lock.unlock();
     }
-    usage(held).exists = true;
-    usage(held).corrupt = false;
   }
 
   /// Creates a held part as a hard link, and returns whether that was possible. A corrupt part may
   /// be a link to this very file, so it has to be copied, which verifies it.
-  synchronized boolean link(Path file, SnapshotPart held) {
-    Usage usage = usage(held);
+  boolean link(Path file, SnapshotPart held) {
+    lock.lock();
     try {
-      if (usage.exists || !disk.link(file, path(held))) {
-        return false;
+      Usage usage = usage(held);
+      try {
+        if (usage.exists || !disk.link(file, path(held))) {
+          return false;
+        }
+      } catch (IOException e) {
+        throw DiskErrors.of("link", file, 0, e);
       }
-    } catch (IOException e) {
-      throw DiskErrors.of("link", file, 0, e);
+      usage.exists = true;
+      usage.corrupt = false;
+      return true;
+    } finally {
+      lock.unlock();
     }
-    usage.exists = true;
-    usage.corrupt = false;
-    return true;
   }
 
-  synchronized boolean isPartlyReceived(SnapshotPart held) {
-    return usage(held).partlyReceived;
+  boolean isPartlyReceived(SnapshotPart held) {
+    lock.lock();
+    try {
+      return usage(held).partlyReceived;
+    } finally {
+      lock.unlock();
+    }
   }
 
-  synchronized void setPartlyReceived(SnapshotPart held, boolean partly) {
-    usage(held).partlyReceived = partly;
+  void setPartlyReceived(SnapshotPart held, boolean partly) {
+    lock.lock();
+    try {
+      usage(held).partlyReceived = partly;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Undoes [#hold]. The deletion of a manifest must be durable before its parts are released
   /// (rule C12).
   void release(Collection<SnapshotPart> held) {
     List<Path> retired = new ArrayList<>();
-    synchronized (this) {
+    lock.lock();
+    try {
       for (SnapshotPart part : held) {
         Usage usage = usage(part);
         if (--usage.holders == 0) {
@@ -183,6 +246,8 @@ final class PartFiles {
           }
         }
       }
+    } finally {
+      lock.unlock();
     }
     retired.forEach(deletion::delete);
   }

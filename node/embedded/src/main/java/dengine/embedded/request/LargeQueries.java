@@ -3,6 +3,7 @@ package dengine.embedded.request;
 import dengine.api.InvalidRequestException;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
+import dengine.api.lock.BargingLock;
 import dengine.kv.KeyValueStore;
 import dengine.kv.RangeCollector;
 
@@ -10,7 +11,7 @@ import dengine.kv.RangeCollector;
 final class LargeQueries {
 
   /// Held by the one query that may exceed the usual share of memory.
-  private final Object oversized = new Object();
+  private final BargingLock oversized = new BargingLock();
 
   /// Runs a query, and runs it again with more memory if the usual limits reject or truncate it.
   RangeResult query(KeyValueStore store, RangeQuery query) {
@@ -24,8 +25,11 @@ final class LargeQueries {
         throw rejected; // not because of its size
       }
     }
-    synchronized (oversized) {
+    oversized.lock();
+    try {
       return store.collect(RangeCollector.ofLargeResponse(query, store.memoryBudget()));
+    } finally {
+      oversized.unlock();
     }
   }
 }

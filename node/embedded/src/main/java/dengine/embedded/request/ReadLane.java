@@ -1,6 +1,6 @@
 package dengine.embedded.request;
 
-import dengine.engine.lock.BargingLock;
+import dengine.api.lock.BargingLock;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;

@@ -4,14 +4,12 @@ import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.DEngineException;
 import dengine.api.RateLimitedException;
+import dengine.api.lock.GuardedSet;
 import dengine.engine.Node;
 import dengine.machine.session.Submitter;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.OptionalLong;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -29,7 +27,7 @@ final class BoundedClock {
   private final LongSupplier recorded;
   private final Runnable wake;
 
-  private final Queue<Waiting> waiting = new LinkedBlockingQueue<>(Submitter.MAX_PENDING);
+  private final GuardedSet<Waiting> waiting = new GuardedSet<>(Submitter.MAX_PENDING);
 
   /// Whether a callback thread is submitting the commands that have waited.
   private volatile boolean isReleasing;
@@ -65,7 +63,7 @@ final class BoundedClock {
   /// Completes in a later call of [#round].
   CompletableFuture<Long> await(long deadline) {
     CompletableFuture<Long> time = new CompletableFuture<>();
-    if (!waiting.offer(new Waiting(deadline, time))) {
+    if (!waiting.add(new Waiting(deadline, time))) {
       time.completeExceptionally(
           new RateLimitedException(
               Submitter.MAX_PENDING + " commands are waiting for a majority of the nodes",
@@ -83,10 +81,8 @@ final class BoundedClock {
       node.executeCallback(() -> release(count, known));
       return now + POLL_NANOS;
     }
-    for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
-      Waiting one = all.next();
-      if (now - one.deadline >= 0) {
-        all.remove();
+    for (Waiting one : waiting) {
+      if (now - one.deadline >= 0 && waiting.remove(one)) {
         fail(
             one,
             new ClusterUnavailableException("no leader or majority was heard before the deadline"));

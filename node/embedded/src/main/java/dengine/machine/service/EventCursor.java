@@ -1,6 +1,7 @@
 package dengine.machine.service;
 
 import dengine.api.CompactedException;
+import dengine.api.lock.BargingLock;
 import dengine.api.service.Subscription;
 import dengine.engine.Node;
 import dengine.engine.ReplicaStatus;
@@ -56,6 +57,7 @@ public final class EventCursor implements Subscription {
     default void paused() {}
   }
 
+  private final BargingLock lock = new BargingLock();
   private final Node node;
   private final Feed feed;
   private final Receiver receiver;
@@ -63,7 +65,7 @@ public final class EventCursor implements Subscription {
   private final ServiceMonitor monitor;
   private final FeedDoubts doubts;
 
-  // Changed under this object's monitor.
+  // Changed under the lock.
   private volatile long position;
   private volatile int jumps;
 
@@ -172,9 +174,14 @@ public final class EventCursor implements Subscription {
     }
   }
 
-  private synchronized void advance(int jumpsBefore, long number) {
-    if (jumps == jumpsBefore) {
-      position = number;
+  private void advance(int jumpsBefore, long number) {
+    lock.lock();
+    try {
+      if (jumps == jumpsBefore) {
+        position = number;
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -191,17 +198,27 @@ public final class EventCursor implements Subscription {
   }
 
   /// Moves forward to a position, unless the cursor is already past it.
-  synchronized void skipTo(long number) {
-    if (number > position) {
-      moveTo(number);
+  void skipTo(long number) {
+    lock.lock();
+    try {
+      if (number > position) {
+        moveTo(number);
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /// Moves to a position. An event that is being processed does not move the cursor afterwards.
-  @SuppressWarnings("NonAtomicVolatileUpdate") // under the monitor
-  synchronized void moveTo(long number) {
-    position = number;
-    jumps++;
+  @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
+  void moveTo(long number) {
+    lock.lock();
+    try {
+      position = number;
+      jumps++;
+    } finally {
+      lock.unlock();
+    }
   }
 
   void end(Throwable failure) {

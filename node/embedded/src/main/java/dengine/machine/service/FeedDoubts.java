@@ -1,6 +1,7 @@
 package dengine.machine.service;
 
 import dengine.api.CompactedException;
+import dengine.api.lock.BargingLock;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -24,6 +25,8 @@ public final class FeedDoubts {
   /// @param until an index at which another member was seen to lead
   private record Leadership(long position, long until) {}
 
+  private final BargingLock lock = new BargingLock();
+
   /// The last event at each index where it has changed.
   private final TreeMap<Long, Long> lastEvents = new TreeMap<>();
 
@@ -33,77 +36,119 @@ public final class FeedDoubts {
   private volatile int count;
   private volatile Runnable rewoundHere = () -> {};
 
-  public synchronized void checkpoint(long index, long lastEvent) {
-    Map.Entry<Long, Long> last = lastEvents.lastEntry();
-    if (last == null || last.getValue() != lastEvent) {
-      lastEvents.put(index, lastEvent);
-    }
-    if (lastEvents.size() > MAX_CHECKPOINTS) {
-      lastEvents.pollFirstEntry();
-    }
-  }
-
-  @SuppressWarnings("NonAtomicVolatileUpdate") // under the monitor
-  public synchronized void diverged(int member, long agreedIndex) {
-    Map.Entry<Long, Long> agreed = lastEvents.floorEntry(agreedIndex);
-    Doubt doubt = new Doubt(agreed == null ? 0 : agreed.getValue(), NEVER);
-    doubts.put(member, doubt);
-    count++;
-    Leadership led = leaders.get(member);
-    if (led != null && led.until > agreedIndex) {
-      rewindTo = Math.min(rewindTo, Math.max(doubt.lastAgreed, led.position));
+  public void checkpoint(long index, long lastEvent) {
+    lock.lock();
+    try {
+      Map.Entry<Long, Long> last = lastEvents.lastEntry();
+      if (last == null || last.getValue() != lastEvent) {
+        lastEvents.put(index, lastEvent);
+      }
+      if (lastEvents.size() > MAX_CHECKPOINTS) {
+        lastEvents.pollFirstEntry();
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // under the monitor
-  public synchronized void recovered(int member, long appliedIndex) {
-    count++;
-    doubts.computeIfPresent(member, (id, doubt) -> new Doubt(doubt.lastAgreed, appliedIndex));
+  @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
+  public void diverged(int member, long agreedIndex) {
+    lock.lock();
+    try {
+      Map.Entry<Long, Long> agreed = lastEvents.floorEntry(agreedIndex);
+      Doubt doubt = new Doubt(agreed == null ? 0 : agreed.getValue(), NEVER);
+      doubts.put(member, doubt);
+      count++;
+      Leadership led = leaders.get(member);
+      if (led != null && led.until > agreedIndex) {
+        rewindTo = Math.min(rewindTo, Math.max(doubt.lastAgreed, led.position));
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
+  public void recovered(int member, long appliedIndex) {
+    lock.lock();
+    try {
+      count++;
+      doubts.computeIfPresent(member, (id, doubt) -> new Doubt(doubt.lastAgreed, appliedIndex));
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Whether a member's state has turned out to be wrong, and is not repaired yet.
-  public synchronized boolean isWrong(int member) {
-    Doubt doubt = doubts.get(member);
-    return doubt != null && doubt.until == NEVER;
+  public boolean isWrong(int member) {
+    lock.lock();
+    try {
+      Doubt doubt = doubts.get(member);
+      return doubt != null && doubt.until == NEVER;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Notes who may be recording the positions of consumers.
   ///
   /// @param leader 0 if none is known
-  synchronized void leads(int leader, long appliedIndex, ServiceSummary summary) {
-    if (leader == 0) {
-      return;
-    }
-    leaders.replaceAll(
-        (id, led) ->
-            id == leader || led.until == NEVER
-                ? new Leadership(led.position, id == leader ? NEVER : appliedIndex + 1)
-                : led);
-    long slowest = summary.consumers().values().stream().min(Long::compare).orElse(0L);
-    Leadership led = leaders.computeIfAbsent(leader, id -> new Leadership(slowest, NEVER));
-    Doubt doubt = doubts.get(leader);
-    if (doubt != null && doubt.until == NEVER) {
-      rewindTo = Math.min(rewindTo, Math.max(doubt.lastAgreed, led.position));
+  void leads(int leader, long appliedIndex, ServiceSummary summary) {
+    lock.lock();
+    try {
+      if (leader == 0) {
+        return;
+      }
+      leaders.replaceAll(
+          (id, led) ->
+              id == leader || led.until == NEVER
+                  ? new Leadership(led.position, id == leader ? NEVER : appliedIndex + 1)
+                  : led);
+      long slowest = summary.consumers().values().stream().min(Long::compare).orElse(0L);
+      Leadership led = leaders.computeIfAbsent(leader, id -> new Leadership(slowest, NEVER));
+      Doubt doubt = doubts.get(leader);
+      if (doubt != null && doubt.until == NEVER) {
+        rewindTo = Math.min(rewindTo, Math.max(doubt.lastAgreed, led.position));
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   /// The position to which a leader has to move the consumers back; empty if there is none, or if
   /// that leader's own state is wrong.
-  synchronized OptionalLong rewindBy(int leader) {
-    return rewindTo == NEVER || isWrong(leader) ? OptionalLong.empty() : OptionalLong.of(rewindTo);
+  OptionalLong rewindBy(int leader) {
+    lock.lock();
+    try {
+      return rewindTo == NEVER || isWrong(leader)
+          ? OptionalLong.empty()
+          : OptionalLong.of(rewindTo);
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Whether a leader has yet to move the consumers back.
-  public synchronized boolean awaitsRewind() {
-    return rewindTo != NEVER;
+  public boolean awaitsRewind() {
+    lock.lock();
+    try {
+      return rewindTo != NEVER;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// The consumers have been moved back. Nodes may differ in what they last compared, so any
   /// healthy leader's choice counts.
-  @SuppressWarnings("NonAtomicVolatileUpdate") // under the monitor
-  public synchronized void rewound() {
-    count++;
-    rewindTo = NEVER;
+  @SuppressWarnings("NonAtomicVolatileUpdate") // under the lock
+  public void rewound() {
+    lock.lock();
+    try {
+      count++;
+      rewindTo = NEVER;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Sets what runs once this node's own request to move the consumers back has been applied.
@@ -127,7 +172,8 @@ public final class FeedDoubts {
     if (count == 0) {
       return;
     }
-    synchronized (this) {
+    lock.lock();
+    try {
       Doubt doubt = doubts.get(source.node());
       if (doubt != null && source.index() < doubt.until && position > doubt.lastAgreed) {
         throw new CompactedException(
@@ -137,6 +183,8 @@ public final class FeedDoubts {
                         + " state"))
                 .formatted(source.node(), doubt.lastAgreed));
       }
+    } finally {
+      lock.unlock();
     }
   }
 }

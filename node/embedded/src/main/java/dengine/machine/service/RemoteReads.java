@@ -1,5 +1,6 @@
 package dengine.machine.service;
 
+import dengine.api.lock.Waiters;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 
@@ -8,7 +9,12 @@ import java.util.concurrent.Semaphore;
 final class RemoteReads {
   static final int MAX_READS = 4;
 
-  private final Semaphore turns = new Semaphore(MAX_READS, true);
+  private final Semaphore turns = new Semaphore(MAX_READS);
+  private final Waiters waiters = new Waiters();
+
+  /// Virtual threads queue here first. They may be without a carrier during their turn, so they
+  /// leave one turn for platform threads.
+  private final Semaphore virtualTurns = new Semaphore(MAX_READS - 1, true);
 
   /// The feed for a receiver. A local one never waits for a turn.
   EventCursor.Feed limit(EventCursor.Feed feed, EventCursor.Receiver receiver) {
@@ -16,13 +22,21 @@ final class RemoteReads {
       return feed;
     }
     return (position, count) -> {
-      turns.acquireUninterruptibly();
+      boolean isVirtual = Thread.currentThread().isVirtual();
+      if (isVirtual) {
+        virtualTurns.acquireUninterruptibly();
+      }
+      waiters.awaitUninterruptibly(turns::tryAcquire, Long.MAX_VALUE);
       try {
         // A subscriber whose wait has ended is already queued again. Reading for it twice would
         // make the queue grow until nobody gets a turn in time.
         return receiver.isReady() ? feed.after(position, count) : List.of();
       } finally {
         turns.release();
+        waiters.wakeAll();
+        if (isVirtual) {
+          virtualTurns.release();
+        }
       }
     };
   }

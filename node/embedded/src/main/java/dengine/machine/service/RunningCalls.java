@@ -1,13 +1,12 @@
 package dengine.machine.service;
 
+import dengine.api.lock.GuardedSet;
 import dengine.engine.latency.Traces;
 import dengine.machine.typed.FailureLog;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +18,7 @@ public final class RunningCalls {
 
   private final FailureLog log;
   private final Traces traces;
-  private final Set<Call> running = ConcurrentHashMap.newKeySet();
+  private final GuardedSet<Call> running = new GuardedSet<>();
 
   /// What is being called.
   public enum Kind {
@@ -106,7 +105,9 @@ public final class RunningCalls {
 
   /// The call of a kind that has been running the longest.
   Optional<Call> oldest(Kind kind) {
-    return running.stream().filter(it -> it.kind == kind).max(Comparator.comparing(Call::age));
+    return running.snapshot().stream()
+        .filter(it -> it.kind == kind)
+        .max(Comparator.comparing(Call::age));
   }
 
   /// Logs each call that has stalled, once.

@@ -1,9 +1,9 @@
 package dengine.machine.session;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.Completion;
 import dengine.engine.Node;
 import dengine.engine.NodeException;
-import dengine.engine.lock.BargingLock;
 import dengine.engine.spi.Execution;
 import dengine.raft.Refusal;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package dengine.machine.typed;
 
+import dengine.api.lock.BargingLock;
 import dengine.api.log.SafeLogger;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +16,7 @@ public final class FailureLog {
 
   private record Line(long time, long suppressed) {}
 
+  private final BargingLock lock = new BargingLock();
   private final String owner;
   private final Map<List<?>, Line> lines = new HashMap<>();
 
@@ -64,14 +66,19 @@ public final class FailureLog {
   }
 
   /// Returns the number of lines that were left out before this one, or -1 to leave it out too.
-  private synchronized long admit(List<?> kind) {
-    long now = System.nanoTime();
-    Line last = lines.get(kind);
-    if (last != null && now - last.time < INTERVAL_NANOS) {
-      lines.put(kind, new Line(last.time, last.suppressed + 1));
-      return -1;
+  private long admit(List<?> kind) {
+    lock.lock();
+    try {
+      long now = System.nanoTime();
+      Line last = lines.get(kind);
+      if (last != null && now - last.time < INTERVAL_NANOS) {
+        lines.put(kind, new Line(last.time, last.suppressed + 1));
+        return -1;
+      }
+      lines.put(kind, new Line(now, 0));
+      return last == null ? 0 : last.suppressed;
+    } finally {
+      lock.unlock();
     }
-    lines.put(kind, new Line(now, 0));
-    return last == null ? 0 : last.suppressed;
   }
 }

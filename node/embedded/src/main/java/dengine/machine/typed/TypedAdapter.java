@@ -4,6 +4,7 @@ import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
 import dengine.api.EngineStoppedException;
 import dengine.api.InvalidRequestException;
+import dengine.api.lock.BargingReadWriteLock;
 import dengine.api.service.CommandRejectedException;
 import dengine.engine.application.ApplicationCode;
 import dengine.engine.spi.Clock;
@@ -25,9 +26,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +66,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   private final LongAdder failures = new LongAdder();
 
   /// The machine is not thread-safe, and readers run on the application's threads.
-  private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
+  private final BargingReadWriteLock lock = new BargingReadWriteLock();
 
   /// Null after [#close], and after a change that stopped halfway, which no reader may see.
   private volatile @Nullable M machine;
@@ -205,7 +204,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   /// @throws ClusterUnavailableException if the state is being changed for longer than the timeout
   public <T extends @Nullable Object> T read(Function<? super M, T> query, Duration timeout) {
     try {
-      if (!lock.readLock().tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!lock.tryLockForReading(timeout.toNanos())) {
         throw new ClusterUnavailableException(
             "the state machine was busy with a command or a snapshot until the deadline");
       }
@@ -216,36 +215,18 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
     try {
       return query.apply(current());
     } finally {
-      lock.readLock().unlock();
+      lock.unlockForReading();
     }
   }
 
   /// Whether the calling thread is inside a query or a command, so that commands wait for it.
   public boolean isHeldByCurrentThread() {
-    return lock.isWriteLockedByCurrentThread() || lock.getReadHoldCount() > 0;
+    return lock.isHeldByCurrentThread();
   }
 
   /// The number of commands for which the machine has thrown an exception in this process.
   public long failedCommands() {
     return failures.sum();
-  }
-
-  /// Retries instead of queuing once. A queued writer is not woken while a reader
-  /// ahead of it has yet to run, and that may be a virtual thread without a carrier. The waits
-  /// grow, because new readers get in between two attempts.
-  private void lockForWriting() {
-    boolean interrupted = false;
-    boolean locked = lock.writeLock().tryLock();
-    for (long millis = 10; !locked; millis *= 2) {
-      try {
-        locked = lock.writeLock().tryLock(millis, TimeUnit.MILLISECONDS);
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   private M current() {
@@ -264,7 +245,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
     M current = current();
     long outcomes = 0;
     long effects = 0;
-    lockForWriting();
+    lock.lockForWriting();
     try {
       TimedMachine timed = current instanceof TimedMachine it ? it : null;
       for (int i = 0; i < batch.size(); i++) {
@@ -298,7 +279,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
       machine = null;
       throw fatal;
     } finally {
-      lock.writeLock().unlock();
+      lock.unlockForWriting();
     }
   }
 
@@ -357,11 +338,11 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
     MemorySnapshot snapshot = new MemorySnapshot();
     current().save(snapshot);
     var saved = new MachineSnapshots.Saved(snapshot, digest(), version, application.isStopping);
-    lockForWriting();
+    lock.lockForWriting();
     try {
       return snapshots.verified(saved);
     } finally {
-      lock.writeLock().unlock();
+      lock.unlockForWriting();
     }
   }
 
@@ -388,7 +369,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
   /// Loads into a new machine, so that nothing of the old state remains if `load` only adds.
   @Override
   public void restore(InputStream snapshot, long index, long time) throws IOException {
-    lockForWriting();
+    lock.lockForWriting();
     try {
       changed = true;
       machine = null;
@@ -398,7 +379,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
       broken = failure;
       throw failure;
     } finally {
-      lock.writeLock().unlock();
+      lock.unlockForWriting();
     }
   }
 
@@ -411,7 +392,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
 
   @Override
   public void setVersion(int next) {
-    lockForWriting();
+    lock.lockForWriting();
     try {
       versionIsNew |= version != next;
       version = next;
@@ -420,7 +401,7 @@ public final class TypedAdapter<M extends SimpleStateMachine<C, ?>, C>
         current.setVersion(next);
       }
     } finally {
-      lock.writeLock().unlock();
+      lock.unlockForWriting();
     }
   }
 

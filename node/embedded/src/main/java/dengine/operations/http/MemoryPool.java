@@ -1,11 +1,10 @@
 package dengine.operations.http;
 
-import dengine.engine.lock.BargingLock;
+import dengine.api.lock.BargingLock;
+import dengine.api.lock.Waiters;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.Lock;
 import java.util.function.LongSupplier;
 
 /// Accounts for one use of memory. A claim of any size is granted while the pool is below its
@@ -20,9 +19,11 @@ public final class MemoryPool {
   private final LongSupplier nanoTime;
 
   /// Guards the sizes of the pool and its claims, which the threads of all requests change.
-  private final Lock lock = new BargingLock();
+  private final BargingLock lock = new BargingLock();
 
-  private final Condition released = lock.newCondition();
+  /// Only the virtual threads of requests wait.
+  private final Waiters waiters = new Waiters();
+
   private final AtomicLong used = new AtomicLong();
   private volatile long shortUntil;
 
@@ -54,7 +55,7 @@ public final class MemoryPool {
 
   private void wakeNext() {
     if (used.get() < limit) {
-      released.signal();
+      waiters.wakeFirst();
     }
   }
 
@@ -76,21 +77,13 @@ public final class MemoryPool {
 
     /// Like [#tryResize], but waits for memory. The size may change in the meantime.
     public boolean awaitResize(LongSupplier bytes, Duration patience) {
-      lock.lock();
       try {
-        for (long left = patience.toNanos(); !tryResize(bytes.getAsLong()); ) {
-          if (left <= 0) {
-            return false;
-          }
-          left = released.awaitNanos(left);
-        }
-        wakeNext();
-        return true;
+        return waiters.await(() -> tryResize(bytes.getAsLong()), patience.toNanos());
       } catch (InterruptedException portClosed) {
         Thread.currentThread().interrupt();
         return false;
       } finally {
-        lock.unlock();
+        wakeNext();
       }
     }
 

@@ -1,13 +1,12 @@
 package dengine.tables.guard;
 
 import dengine.api.ClosedException;
+import dengine.api.lock.BargingLock;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +66,7 @@ public final class Watchdog {
   private final Set<Running> stuck = ConcurrentHashMap.newKeySet();
 
   /// Orders [#close] after a tick that is replacing a thread.
-  private final Lock lock = new ReentrantLock();
+  private final BargingLock lock = new BargingLock();
 
   private volatile boolean closed;
   private long lastTick;

@@ -1,6 +1,6 @@
 package dengine.tables.runner;
 
-import dengine.engine.lock.BargingLock;
+import dengine.api.lock.BargingLock;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

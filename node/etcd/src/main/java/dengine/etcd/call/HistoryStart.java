@@ -1,6 +1,7 @@
 package dengine.etcd.call;
 
 import dengine.api.AsyncClient;
+import dengine.api.lock.BargingLock;
 import dengine.engine.Node;
 import dengine.kv.VersionHistory;
 import dengine.proto.etcd.WatchRequest;
@@ -17,6 +18,7 @@ public final class HistoryStart {
 
   private static final CompletableFuture<Long> BEGUN = CompletableFuture.completedFuture(0L);
 
+  private final BargingLock lock = new BargingLock();
   private final Node node;
   private final VersionHistory history;
   private final AsyncClient client;
@@ -49,14 +51,19 @@ public final class HistoryStart {
     return history.current().compactions().started();
   }
 
-  private synchronized CompletableFuture<Long> beginOnce() {
-    if (begun.isCompletedExceptionally() || (history.isDurable() && !wasDurable)) {
-      isRequested = true;
-      wasDurable = history.isDurable();
-      history.switchOn();
-      begun = client.compact(0);
+  private CompletableFuture<Long> beginOnce() {
+    lock.lock();
+    try {
+      if (begun.isCompletedExceptionally() || (history.isDurable() && !wasDurable)) {
+        isRequested = true;
+        wasDurable = history.isDurable();
+        history.switchOn();
+        begun = client.compact(0);
+      }
+      return begun;
+    } finally {
+      lock.unlock();
     }
-    return begun;
   }
 
   /// Completes when this node has applied a new entry, and fails while it is being repaired.

@@ -7,6 +7,8 @@ import dengine.api.NotLeaderException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
+import dengine.api.lock.BargingLock;
+import dengine.api.lock.TaskTimer;
 import dengine.engine.spi.Execution;
 import dengine.grpc.call.WireError;
 import dengine.kv.access.Caller;
@@ -15,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -37,17 +38,22 @@ final class LeaseRenewals {
   /// cut off sends no rejection.
   private static final long PATIENCE_MILLIS = 1000;
 
-  /// Not the common pool or virtual threads: an application that keeps them busy would let leases
-  /// end.
-  private static final Executor AFTER_A_PAUSE =
-      CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS, Execution.THREADS::execute);
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /// Not the timer of `CompletableFuture`: an application that delays it would let leases end.
+  private static final TaskTimer TIMER =
+      new TaskTimer(
+          1,
+          TimeUnit.SECONDS.toNanos(1),
+          Thread.ofPlatform().daemon().name("dengine-renewals").factory());
 
   private record Waiting(Caller caller, long id, CompletableFuture<Long> seconds) {}
 
+  private final BargingLock lock = new BargingLock();
   private final BiFunction<Caller, LeaseRequest, CompletableFuture<List<LeaseStatus>>> engine;
   private final LongSupplier nanoTime;
 
-  // Guarded by `this`.
+  // Guarded by the lock.
   private List<Waiting> waiting = new ArrayList<>();
   private final RoundPacer pacer = new RoundPacer();
   private int open;
@@ -72,8 +78,11 @@ final class LeaseRenewals {
       return CompletableFuture.completedFuture(0L);
     }
     CompletableFuture<Long> seconds = new CompletableFuture<>();
-    synchronized (this) {
+    lock.lock();
+    try {
       waiting.add(new Waiting(caller, id, seconds));
+    } finally {
+      lock.unlock();
     }
     next();
     return seconds;
@@ -82,7 +91,8 @@ final class LeaseRenewals {
   private void next() {
     List<Waiting> batch;
     long start;
-    synchronized (this) {
+    lock.lock();
+    try {
       start = nanoTime.getAsLong();
       if (waiting.isEmpty() || !mayStart(start)) {
         return;
@@ -92,6 +102,8 @@ final class LeaseRenewals {
       int size = Math.min(waiting.size(), LeaseRequest.MOST_RENEWED);
       batch = List.copyOf(waiting.subList(0, size));
       waiting = new ArrayList<>(waiting.subList(size, waiting.size()));
+    } finally {
+      lock.unlock();
     }
     CompletableFuture<?>[] requests =
         batch.stream().collect(Collectors.groupingBy(Waiting::caller)).values().stream()
@@ -102,12 +114,15 @@ final class LeaseRenewals {
         CompletableFuture.allOf(requests)
             .whenComplete(
                 (done, failure) -> {
-                  synchronized (this) {
+                  lock.lock();
+                  try {
                     open--;
                     pacer.ended(nanoTime.getAsLong() - start);
                     if (waiting.isEmpty()) {
                       return;
                     }
+                  } finally {
+                    lock.unlock();
                   }
                   if (returned.get()) {
                     next();
@@ -120,20 +135,28 @@ final class LeaseRenewals {
   }
 
   /// Otherwise [#next] runs again when a batch may start.
-  private synchronized boolean mayStart(long now) {
-    long delay = pacer.delay(open, now);
-    if (delay > 0 && delay != Long.MAX_VALUE && !isScheduled) {
-      isScheduled = true;
-      CompletableFuture.delayedExecutor(delay, TimeUnit.NANOSECONDS, Execution.THREADS::execute)
-          .execute(
-              () -> {
-                synchronized (this) {
-                  isScheduled = false;
-                }
-                next();
-              });
+  private boolean mayStart(long now) {
+    lock.lock();
+    try {
+      long delay = pacer.delay(open, now);
+      if (delay > 0 && delay != Long.MAX_VALUE && !isScheduled) {
+        isScheduled = true;
+        runAfter(
+            delay,
+            () -> {
+              lock.lock();
+              try {
+                isScheduled = false;
+              } finally {
+                lock.unlock();
+              }
+              next();
+            });
+      }
+      return delay == 0;
+    } finally {
+      lock.unlock();
     }
-    return delay == 0;
   }
 
   /// Sends the renewals of one user, and completes when that request has ended.
@@ -184,16 +207,23 @@ final class LeaseRenewals {
       attempt = CompletableFuture.failedFuture(failure);
     }
     var unused = attempt.thenAccept(outcome::complete);
+    var limited = attempt.copy();
+    var timeout =
+        TIMER.schedule(
+            () -> limited.completeExceptionally(new TimeoutException()),
+            TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS));
     var unused2 =
-        attempt
-            .copy()
-            .orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
-            .whenComplete(
-                (result, failure) -> {
-                  if (failure != null) {
-                    failed(batch, begun, outcome, failure);
-                  }
-                });
+        limited.whenComplete(
+            (result, failure) -> {
+              timeout.cancel(false);
+              if (failure != null) {
+                failed(batch, begun, outcome, failure);
+              }
+            });
+  }
+
+  private static void runAfter(long nanos, Runnable task) {
+    var unused = TIMER.schedule(() -> Execution.THREADS.execute(task), nanos);
   }
 
   private void failed(
@@ -210,7 +240,7 @@ final class LeaseRenewals {
             || cause instanceof RateLimitedException
             || cause instanceof ClusterUnavailableException;
     if (mayPass && nanoTime.getAsLong() - begun < DEADLINE.toNanos()) {
-      AFTER_A_PAUSE.execute(() -> attempt(batch, begun, outcome));
+      runAfter(PAUSE_NANOS, () -> attempt(batch, begun, outcome));
     } else {
       outcome.completeExceptionally(
           silent ? new OutcomeUnknownException("no leader responded in time") : failure);

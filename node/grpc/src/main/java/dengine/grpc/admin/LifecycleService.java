@@ -5,6 +5,7 @@ import dengine.api.Lifecycle;
 import dengine.api.Member;
 import dengine.api.NodeState;
 import dengine.api.NodeState.Phase;
+import dengine.api.lock.BargingLock;
 import dengine.engine.spi.MetaStore;
 import dengine.grpc.peer.GrpcTransport;
 import dengine.grpc.server.GrpcServer;
@@ -86,6 +87,7 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
   /// Updates the health service. An update that is still in progress at shutdown must not follow
   /// the last one: it could say that the node serves.
   private static final class HealthUpdater {
+    private final BargingLock lock = new BargingLock();
     private final GrpcServer server;
     private final Lifecycle lifecycle;
     private final BooleanSupplier isDrained;
@@ -101,22 +103,37 @@ public final class LifecycleService extends LifecycleImplBase implements AutoClo
       this.server = server;
     }
 
-    synchronized void show(NodeState state) {
-      now = state;
-      update();
-    }
-
-    synchronized void update() {
-      if (!over && now != null) {
-        boolean ready =
-            now.isServing() && !isDrained.getAsBoolean() && lifecycle.notReadyReason().isEmpty();
-        server.setHealth(!now.isEnding(), ready);
+    void show(NodeState state) {
+      lock.lock();
+      try {
+        now = state;
+        update();
+      } finally {
+        lock.unlock();
       }
     }
 
-    synchronized void end() {
-      over = true;
-      server.setHealth(false, false);
+    void update() {
+      lock.lock();
+      try {
+        if (!over && now != null) {
+          boolean ready =
+              now.isServing() && !isDrained.getAsBoolean() && lifecycle.notReadyReason().isEmpty();
+          server.setHealth(!now.isEnding(), ready);
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
+
+    void end() {
+      lock.lock();
+      try {
+        over = true;
+        server.setHealth(false, false);
+      } finally {
+        lock.unlock();
+      }
     }
   }
 

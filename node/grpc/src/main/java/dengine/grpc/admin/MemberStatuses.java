@@ -2,6 +2,7 @@ package dengine.grpc.admin;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import dengine.api.ClusterMember;
+import dengine.api.lock.BargingLock;
 import dengine.proto.v1.AdminGrpc;
 import dengine.proto.v1.StatusRequest;
 import dengine.proto.v1.StatusResponse;
@@ -41,6 +42,7 @@ public final class MemberStatuses implements AutoCloseable {
 
   private record Asked(ClusterMember member, ListenableFuture<StatusResponse> response) {}
 
+  private final BargingLock lock = new BargingLock();
   private final Function<String, ManagedChannel> dial;
   private final Map<String, ManagedChannel> channels = new HashMap<>();
   private boolean closed;
@@ -101,37 +103,62 @@ public final class MemberStatuses implements AutoCloseable {
     return current == null ? keep(address, dial.apply(address)) : current;
   }
 
-  private synchronized @Nullable ManagedChannel known(String address) {
-    return channels.get(address);
+  private @Nullable ManagedChannel known(String address) {
+    lock.lock();
+    try {
+      return channels.get(address);
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Another thread may have been as quick.
-  private synchronized ManagedChannel keep(String address, ManagedChannel fresh) {
-    ManagedChannel earlier = closed ? fresh : channels.putIfAbsent(address, fresh);
-    if (earlier == null) {
-      return fresh;
+  private ManagedChannel keep(String address, ManagedChannel fresh) {
+    lock.lock();
+    try {
+      ManagedChannel earlier = closed ? fresh : channels.putIfAbsent(address, fresh);
+      if (earlier == null) {
+        return fresh;
+      }
+      fresh.shutdownNow();
+      return earlier;
+    } finally {
+      lock.unlock();
     }
-    fresh.shutdownNow();
-    return earlier;
   }
 
-  private synchronized void forgetAllBut(List<ClusterMember> members) {
-    Set<String> gone = new HashSet<>(channels.keySet());
-    members.forEach(member -> gone.remove(member.address()));
-    gone.forEach(this::forget);
+  private void forgetAllBut(List<ClusterMember> members) {
+    lock.lock();
+    try {
+      Set<String> gone = new HashSet<>(channels.keySet());
+      members.forEach(member -> gone.remove(member.address()));
+      gone.forEach(this::forget);
+    } finally {
+      lock.unlock();
+    }
   }
 
-  private synchronized void forget(String address) {
-    ManagedChannel channel = channels.remove(address);
-    if (channel != null) {
-      channel.shutdownNow();
+  private void forget(String address) {
+    lock.lock();
+    try {
+      ManagedChannel channel = channels.remove(address);
+      if (channel != null) {
+        channel.shutdownNow();
+      }
+    } finally {
+      lock.unlock();
     }
   }
 
   @Override
-  public synchronized void close() {
-    closed = true;
-    channels.values().forEach(ManagedChannel::shutdownNow);
-    channels.clear();
+  public void close() {
+    lock.lock();
+    try {
+      closed = true;
+      channels.values().forEach(ManagedChannel::shutdownNow);
+      channels.clear();
+    } finally {
+      lock.unlock();
+    }
   }
 }

@@ -1,8 +1,8 @@
 package dengine.grpc.auth;
 
+import dengine.api.lock.BargingLock;
 import dengine.api.log.SafeLogger;
 import dengine.api.spi.UnusableSettingException;
-import dengine.engine.lock.BargingLock;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -15,7 +15,6 @@ import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
 /// The file of `security.audit_file`, which receives the lines of the [AuditLog] while it is open.
@@ -34,7 +33,7 @@ public final class AuditFile implements AutoCloseable {
   private final long maxBytes;
 
   /// Guards the fields below.
-  private final Lock lock = new BargingLock();
+  private final BargingLock lock = new BargingLock();
 
   /// Null after a failure. It is not a channel, which an interrupted caller would close.
   private @Nullable OutputStream out;

@@ -2,7 +2,7 @@ package dengine.grpc.auth;
 
 import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
-import dengine.engine.lock.BargingLock;
+import dengine.api.lock.BargingLock;
 import dengine.engine.spi.Execution;
 import dengine.kv.access.AccessRules;
 import dengine.kv.access.Account;

@@ -1,5 +1,6 @@
 package dengine.grpc.call;
 
+import dengine.api.lock.BargingLock;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import io.netty.buffer.ByteBufAllocator;
@@ -27,6 +28,7 @@ public final class RequestMemory {
   /// Measuring the buffers takes microseconds, so the result is cached for a while.
   private static final long VALID_NANOS = 1_000_000;
 
+  private final BargingLock lock = new BargingLock();
   private final AtomicLong held = new AtomicLong();
   private final AtomicLong processed = new AtomicLong();
   private final Map<@Nullable SocketAddress, Unread> unread = new HashMap<>();
@@ -136,7 +138,8 @@ public final class RequestMemory {
   public void countUnread(@Nullable SocketAddress connection, long bytes) {
     hold(bytes);
     process(bytes);
-    synchronized (unread) {
+    lock.lock();
+    try {
       Unread before = unread.get(connection);
       long sum = bytes + (before == null ? 0 : before.bytes);
       if (sum == 0) {
@@ -145,14 +148,19 @@ public final class RequestMemory {
         long since = before == null || bytes < 0 ? System.nanoTime() : before.since;
         unread.put(connection, new Unread(sum, since));
       }
+    } finally {
+      lock.unlock();
     }
   }
 
   /// Bytes of responses that the client of this connection has not read yet.
   public long unread(@Nullable SocketAddress connection) {
-    synchronized (unread) {
+    lock.lock();
+    try {
       Unread responses = unread.get(connection);
       return responses == null ? 0 : responses.bytes;
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -160,11 +168,14 @@ public final class RequestMemory {
   ///
   /// @param nanos what it gets for each [#SLOWEST_BYTES]
   public boolean isOverdue(SocketAddress connection, long nanos) {
-    synchronized (unread) {
+    lock.lock();
+    try {
       Unread responses = unread.get(connection);
       return responses != null
           && System.nanoTime() - responses.since
               > nanos * Math.ceilDiv(responses.bytes, SLOWEST_BYTES);
+    } finally {
+      lock.unlock();
     }
   }
 

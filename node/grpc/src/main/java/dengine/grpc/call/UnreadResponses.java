@@ -4,6 +4,7 @@ import dengine.api.Page;
 import dengine.api.RangeResult;
 import dengine.api.RateLimitedException;
 import dengine.api.Values;
+import dengine.api.lock.BargingLock;
 import java.net.SocketAddress;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ public final class UnreadResponses {
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
+  private final BargingLock lock = new BargingLock();
   private final RequestMemory memory;
 
   UnreadResponses(RequestMemory memory) {
@@ -58,7 +60,8 @@ public final class UnreadResponses {
         return null;
       }
       large = true; // before `released` is read: one of the two sides sees the other
-      synchronized (UnreadResponses.this) {
+      lock.lock();
+      try {
         long own = memory.unread(connection);
         if (released || !memory.hasCapacityFor(own, size)) {
           boolean read =
@@ -70,6 +73,8 @@ public final class UnreadResponses {
         }
         count(size);
         return null;
+      } finally {
+        lock.unlock();
       }
     }
 
@@ -77,8 +82,11 @@ public final class UnreadResponses {
     void release() {
       released = true;
       if (large) {
-        synchronized (UnreadResponses.this) {
+        lock.lock();
+        try {
           count(-bytes);
+        } finally {
+          lock.unlock();
         }
       }
     }

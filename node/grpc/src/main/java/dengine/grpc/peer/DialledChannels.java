@@ -1,5 +1,6 @@
 package dengine.grpc.peer;
 
+import dengine.api.lock.BargingLock;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -15,7 +16,9 @@ final class DialledChannels {
 
   private static final int FEW = 16;
 
-  // Guarded by `this`.
+  private final BargingLock lock = new BargingLock();
+
+  // Guarded by the lock.
   private final List<ManagedChannel> channels = new ArrayList<>();
   private int sweepAt = FEW;
   private boolean closed;
@@ -23,17 +26,22 @@ final class DialledChannels {
   /// Remembers a channel that has made no call yet, and returns it.
   ///
   /// @throws StatusRuntimeException after [#close]
-  synchronized ManagedChannel add(ManagedChannel fresh) {
-    if (closed) {
-      fresh.shutdownNow();
-      throw Status.UNAVAILABLE.withDescription("the node has stopped").asRuntimeException();
+  ManagedChannel add(ManagedChannel fresh) {
+    lock.lock();
+    try {
+      if (closed) {
+        fresh.shutdownNow();
+        throw Status.UNAVAILABLE.withDescription("the node has stopped").asRuntimeException();
+      }
+      if (channels.size() >= sweepAt) {
+        channels.removeIf(ManagedChannel::isTerminated);
+        sweepAt = FEW + 2 * channels.size();
+      }
+      channels.add(fresh);
+      return fresh;
+    } finally {
+      lock.unlock();
     }
-    if (channels.size() >= sweepAt) {
-      channels.removeIf(ManagedChannel::isTerminated);
-      sweepAt = FEW + 2 * channels.size();
-    }
-    channels.add(fresh);
-    return fresh;
   }
 
   /// Ends all calls and connections.
@@ -49,8 +57,13 @@ final class DialledChannels {
     }
   }
 
-  private synchronized List<ManagedChannel> stopAdding() {
-    closed = true;
-    return List.copyOf(channels);
+  private List<ManagedChannel> stopAdding() {
+    lock.lock();
+    try {
+      closed = true;
+      return List.copyOf(channels);
+    } finally {
+      lock.unlock();
+    }
   }
 }

@@ -54,15 +54,17 @@ final class HttpService {
     if (!expected) {
       wake.run();
     }
+    var timeout =
+        exchange.connection().eventLoop().schedule(wake, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     var unused =
-        due.completeOnTimeout(false, MAX_WAIT_SECONDS, TimeUnit.SECONDS)
-            .thenRunAsync(
-                () -> {
-                  waiting.remove(wake);
-                  waitingBytes.addAndGet(-bytes);
-                  serveNow(request, exchange);
-                },
-                exchange.connection().eventLoop());
+        due.thenRunAsync(
+            () -> {
+              timeout.cancel(false);
+              waiting.remove(wake);
+              waitingBytes.addAndGet(-bytes);
+              serveNow(request, exchange);
+            },
+            exchange.connection().eventLoop());
   }
 
   private void serveNow(FullHttpRequest request, HttpExchange exchange) {

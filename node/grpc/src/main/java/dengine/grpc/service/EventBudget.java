@@ -1,5 +1,6 @@
 package dengine.grpc.service;
 
+import dengine.api.lock.BargingLock;
 import java.util.IdentityHashMap;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -25,6 +26,7 @@ final class EventBudget {
 
   private static final long CHECK_MILLIS = 1000;
 
+  private final BargingLock lock = new BargingLock();
   private final long maxBytes;
   private final Executor network;
 
@@ -64,20 +66,31 @@ final class EventBudget {
   /// where it was counted so far; many watches may have the same one.
   ///
   /// @return false if too much waits already
-  synchronized boolean park(Object event, long bytes) {
-    if (!parked.containsKey(event)) {
-      if (parkedBytes > maxBytes / 2 && bytes > SMALL_BYTES) {
-        return false;
+  boolean park(Object event, long bytes) {
+    lock.lock();
+    try {
+      if (!parked.containsKey(event)) {
+        if (parkedBytes > maxBytes / 2 && bytes > SMALL_BYTES) {
+          return false;
+        }
+        parkedBytes += bytes;
       }
-      parkedBytes += bytes;
+      parked.merge(event, 1, Integer::sum);
+      return true;
+    } finally {
+      lock.unlock();
     }
-    parked.merge(event, 1, Integer::sum);
-    return true;
   }
 
-  synchronized void unpark(Object event, long bytes) {
-    if (parked.computeIfPresent(event, (unused, count) -> count == 1 ? null : count - 1) == null) {
-      parkedBytes -= bytes;
+  void unpark(Object event, long bytes) {
+    lock.lock();
+    try {
+      if (parked.computeIfPresent(event, (unused, count) -> count == 1 ? null : count - 1)
+          == null) {
+        parkedBytes -= bytes;
+      }
+    } finally {
+      lock.unlock();
     }
   }
 

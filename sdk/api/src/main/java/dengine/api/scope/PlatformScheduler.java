@@ -1,12 +1,10 @@
 package dengine.api.scope;
 
-import java.util.Set;
+import dengine.api.lock.GuardedSet;
+import dengine.api.lock.TaskTimer;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -19,27 +17,27 @@ final class PlatformScheduler implements Scheduler {
   /// A renewal may run an embedded engine's event loop. The second thread reports losses meanwhile.
   private static final int TIMER_THREADS = 2;
 
-  private final Set<Thread> timerThreads = ConcurrentHashMap.newKeySet();
-  private final Set<Thread> callbackThreads = ConcurrentHashMap.newKeySet();
+  private final GuardedSet<Thread> timerThreads = new GuardedSet<>();
+  private final GuardedSet<Thread> callbackThreads = new GuardedSet<>();
   private final BooleanSupplier isClientThread;
-  private final ScheduledThreadPoolExecutor timer =
-      new ScheduledThreadPoolExecutor(
+  private final TaskTimer timer =
+      new TaskTimer(
           TIMER_THREADS,
-          task -> newThread(task, "dengine-recipes", timerThreads),
-          new ThreadPoolExecutor.DiscardPolicy());
+          TimeUnit.SECONDS.toNanos(10),
+          task -> newThread(task, "dengine-recipes", timerThreads));
 
   PlatformScheduler(BooleanSupplier isClientThread) {
     this.isClientThread = isClientThread;
-    timer.setKeepAliveTime(10, TimeUnit.SECONDS);
-    timer.allowCoreThreadTimeOut(true);
-    timer.setRemoveOnCancelPolicy(true);
-    timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
-  private static Thread newThread(Runnable task, String name, Set<Thread> group) {
+  private static Thread newThread(Runnable task, String name, GuardedSet<Thread> group) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
-    group.removeIf(earlier -> earlier.getState() == Thread.State.TERMINATED);
+    for (Thread earlier : group) {
+      if (earlier.getState() == Thread.State.TERMINATED) {
+        group.remove(earlier);
+      }
+    }
     group.add(thread);
     return thread;
   }
@@ -51,7 +49,7 @@ final class PlatformScheduler implements Scheduler {
 
   @Override
   public Future<?> schedule(Runnable task, long delayNanos) {
-    return timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    return timer.schedule(task, delayNanos);
   }
 
   @Override
@@ -75,12 +73,12 @@ final class PlatformScheduler implements Scheduler {
 
   @Override
   public void awaitCallbacks(long nanos) {
-    RecipeScope.join(callbackThreads, nanos);
+    RecipeScope.join(callbackThreads.snapshot(), nanos);
   }
 
   @Override
   public void close(long nanos) {
     timer.shutdown();
-    RecipeScope.join(timerThreads, nanos);
+    RecipeScope.join(timerThreads.snapshot(), nanos);
   }
 }

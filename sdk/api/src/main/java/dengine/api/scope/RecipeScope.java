@@ -3,13 +3,16 @@ package dengine.api.scope;
 import dengine.api.AsyncClient;
 import dengine.api.Client;
 import dengine.api.ClosedException;
+import dengine.api.lock.BargingLock;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -57,10 +60,13 @@ public final class RecipeScope {
     }
   }
 
+  private final BargingLock lock = new BargingLock();
   private final Scheduler scheduler;
   private final @Nullable RecipeScope parent;
+  private final AtomicLong ids = new AtomicLong();
+  private volatile @Nullable UUID firstId;
 
-  // Guarded by `this`, so that nothing is added after close() has taken its copy.
+  // Guarded by the lock, so that nothing is added after close() has taken its copy.
   private final Set<Resource> resources = new LinkedHashSet<>();
   private final Set<RecipeScope> children = new LinkedHashSet<>();
   private boolean closed;
@@ -80,14 +86,19 @@ public final class RecipeScope {
   }
 
   /// Creates a scope with its own threads, which is closed with this one at the latest.
-  public synchronized RecipeScope newChild(BooleanSupplier isClientThread) {
-    RecipeScope child = new RecipeScope(new PlatformScheduler(isClientThread), this);
-    if (closed) {
-      child.close();
-    } else {
-      children.add(child);
+  public RecipeScope newChild(BooleanSupplier isClientThread) {
+    lock.lock();
+    try {
+      RecipeScope child = new RecipeScope(new PlatformScheduler(isClientThread), this);
+      if (closed) {
+        child.close();
+      } else {
+        children.add(child);
+      }
+      return child;
+    } finally {
+      lock.unlock();
     }
-    return child;
   }
 
   public static RecipeScope of(Client client) {
@@ -104,18 +115,40 @@ public final class RecipeScope {
     return scheduler;
   }
 
+  /// Returns an id that is unique among all clients. It counts from a random one, because
+  /// [UUID#randomUUID] enters a monitor that all of the application's threads share.
+  public UUID newId() {
+    UUID first = firstId;
+    if (first == null) {
+      first = UUID.randomUUID();
+      firstId = first;
+    }
+    return new UUID(
+        first.getMostSignificantBits(), first.getLeastSignificantBits() ^ ids.getAndIncrement());
+  }
+
   /// Registers a resource until it is removed.
   ///
   /// @throws ClosedException if the client is closing
-  public synchronized void add(Resource resource) {
-    if (closed) {
-      throw new ClosedException("the client");
+  public void add(Resource resource) {
+    lock.lock();
+    try {
+      if (closed) {
+        throw new ClosedException("the client");
+      }
+      resources.add(resource);
+    } finally {
+      lock.unlock();
     }
-    resources.add(resource);
   }
 
-  public synchronized void remove(Resource resource) {
-    resources.remove(resource);
+  public void remove(Resource resource) {
+    lock.lock();
+    try {
+      resources.remove(resource);
+    } finally {
+      lock.unlock();
+    }
   }
 
   /// Stops and releases all resources, including those of child scopes. Each step has one time
@@ -145,15 +178,25 @@ public final class RecipeScope {
   }
 
   /// Locks a parent before its children. A child never calls its parent under its own lock.
-  private synchronized void beginClose(List<Scheduler> schedulers, List<Resource> open) {
-    closed = true;
-    schedulers.add(scheduler);
-    open.addAll(resources);
-    children.forEach(child -> child.beginClose(schedulers, open));
+  private void beginClose(List<Scheduler> schedulers, List<Resource> open) {
+    lock.lock();
+    try {
+      closed = true;
+      schedulers.add(scheduler);
+      open.addAll(resources);
+      children.forEach(child -> child.beginClose(schedulers, open));
+    } finally {
+      lock.unlock();
+    }
   }
 
-  private synchronized void removeChild(RecipeScope child) {
-    children.remove(child);
+  private void removeChild(RecipeScope child) {
+    lock.lock();
+    try {
+      children.remove(child);
+    } finally {
+      lock.unlock();
+    }
   }
 
   private <T> void awaitAll(List<T> all, ObjLongConsumer<T> wait, long nanos) {

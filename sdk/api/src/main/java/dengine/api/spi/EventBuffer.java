@@ -1,11 +1,11 @@
 package dengine.api.spi;
 
 import dengine.api.WatchEvent;
+import dengine.api.lock.BargingLock;
+import dengine.api.lock.Waiters;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +29,8 @@ final class EventBuffer {
 
   private final int capacity;
   private final long maxBytes;
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
+  private final BargingLock lock = new BargingLock();
+  private final Waiters takers = new Waiters();
   private final ArrayDeque<WatchEvent> waiting = new ArrayDeque<>(FEW);
   private long bytes;
   private boolean rejected;
@@ -70,11 +70,12 @@ final class EventBuffer {
       }
       waiting.add(event);
       bytes += size;
-      changed.signal();
-      return true;
+
     } finally {
       lock.unlock();
     }
+    takers.wakeAll();
+    return true;
   }
 
   /// Adds the last event, unless the buffer has ended already.
@@ -84,7 +85,7 @@ final class EventBuffer {
       if (!ended) {
         ended = true;
         waiting.add(last);
-        changed.signalAll();
+        takers.wakeAll();
       }
     } finally {
       lock.unlock();
@@ -95,20 +96,18 @@ final class EventBuffer {
   ///
   /// @param nanos longest time to wait, [Long#MAX_VALUE] without limit
   Taken take(long nanos) throws InterruptedException {
-    lock.lockInterruptibly();
-    try {
-      long left = nanos;
-      while (waiting.isEmpty() && !over && left > 0) {
-        if (nanos == Long.MAX_VALUE) {
-          changed.await();
-        } else {
-          left = changed.awaitNanos(left);
-        }
-      }
-      return takeNow();
-    } finally {
-      lock.unlock();
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
     }
+    Taken[] taken = new Taken[1];
+    var unused =
+        takers.await(
+            () -> {
+              taken[0] = take();
+              return taken[0].event != null || taken[0].over;
+            },
+            nanos);
+    return taken[0];
   }
 
   /// Takes the next event if there is one.
@@ -125,7 +124,7 @@ final class EventBuffer {
     WatchEvent event = waiting.poll();
     if (event instanceof WatchEvent.Canceled) {
       over = true;
-      changed.signalAll();
+      takers.wakeAll();
     } else if (event != null) {
       bytes -= size(event);
     }
@@ -158,7 +157,7 @@ final class EventBuffer {
       over = true;
       waiting.clear();
       bytes = 0;
-      changed.signalAll();
+      takers.wakeAll();
       return early;
     } finally {
       lock.unlock();
@@ -194,7 +193,7 @@ final class EventBuffer {
         waiting.add(last.apply(first.get().revision() - 1));
         bytes = 0;
         ended = true;
-        changed.signalAll();
+        takers.wakeAll();
       }
       return first.isPresent();
     } finally {

@@ -2,6 +2,7 @@ package dengine.api.spi;
 
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
+import dengine.api.lock.GuardedSet;
 import dengine.api.log.SafeLogger;
 import java.lang.ref.PhantomReference;
 import java.lang.ref.Reference;
@@ -9,8 +10,6 @@ import java.lang.ref.ReferenceQueue;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.function.Consumer;
@@ -29,7 +28,7 @@ public final class WatchHandles {
   private final ReferenceQueue<Watch> collected = new ReferenceQueue<>();
 
   /// A reference that is collected itself is never enqueued.
-  private final Set<Lookout> lookouts = ConcurrentHashMap.newKeySet();
+  private final GuardedSet<Lookout> lookouts = new GuardedSet<>();
 
   /// Creates an instance that tracks no watches yet.
   public WatchHandles() {}

@@ -10,6 +10,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
 import dengine.api.RejectedException;
+import dengine.api.lock.GuardedSet;
 import dengine.client.ClientLoop;
 import dengine.client.connection.Backoff;
 import dengine.client.connection.ClusterKey;
@@ -55,8 +56,8 @@ public final class AdminRouting {
   /// How often each address was dialled.
   private final Map<String, Integer> dials = new ConcurrentHashMap<>();
 
-  private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
-  private final Set<FailoverStream<?>> watches = ConcurrentHashMap.newKeySet();
+  private final GuardedSet<ManagedChannel> channels = new GuardedSet<>();
+  private final GuardedSet<FailoverStream<?>> watches = new GuardedSet<>();
   private volatile boolean closed;
 
   public AdminRouting(LeaderRouting routing, ClientLoop loop) {
