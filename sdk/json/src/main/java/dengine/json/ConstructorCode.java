@@ -16,13 +16,16 @@ import org.jspecify.annotations.Nullable;
 /// Reads from a class file which expression the constructors assign to a field. Reflection does not
 /// show that. The format is that of chapter 6 of the JVM specification.
 final class ConstructorCode {
-  /// @param operand a number, a string, a [Member] or a [ClassName]; otherwise null
+  /// @param operand a number, a string, a [Member], a [ClassName] or a [Local]; otherwise null
   record Instruction(int opcode, @Nullable Object operand) {}
 
   /// A field or a method.
   record Member(String owner, String name, String descriptor) {}
 
   record ClassName(String name) {}
+
+  /// A parameter or a variable that is loaded. Slot 0 is `this`.
+  record Local(int slot) {}
 
   private interface CodeReader {
     void read(@Nullable Object descriptor, ByteBuffer code, int exceptionTable) throws IOException;
@@ -40,12 +43,15 @@ final class ConstructorCode {
   static final int LDC2_W = 0x14;
   static final int DUP = 0x59;
   static final int GETSTATIC = 0xb2;
+  static final int PUTSTATIC = 0xb3;
+  static final int PUTFIELD = 0xb5;
   static final int INVOKEVIRTUAL = 0xb6;
   static final int INVOKESPECIAL = 0xb7;
   static final int INVOKESTATIC = 0xb8;
   static final int INVOKEINTERFACE = 0xb9;
   static final int ANEWARRAY = 0xbd;
   private static final int ILOAD = 0x15;
+  private static final int ILOAD_0 = 0x1a;
   private static final int ALOAD_0 = 0x2a;
   private static final int ALOAD_3 = 0x2d;
   private static final int IAND = 0x7e;
@@ -56,7 +62,6 @@ final class ConstructorCode {
   private static final int LOOKUPSWITCH = 0xab;
   private static final int RETURN = 0xb1;
   private static final int GETFIELD = 0xb4;
-  private static final int PUTFIELD = 0xb5;
   private static final int WIDE = 0xc4;
   private static final int IFNULL = 0xc6;
   private static final int IFNONNULL = 0xc7;
@@ -85,7 +90,7 @@ final class ConstructorCode {
   }
 
   /// The expression that every constructor leaves in a field, which may be inherited; otherwise
-  /// [#UNKNOWN]. It is empty if none assigns the field. The methods that they call are not read.
+  /// [#UNKNOWN]. The methods that a constructor calls are not read.
   ///
   /// @throws IOException if a class file is not available, or not supported
   static List<Instruction> assignedTo(Class<?> type, Field field) throws IOException {
@@ -95,13 +100,23 @@ final class ConstructorCode {
     if (values.equals(Set.of(UNTOUCHED)) && type != field.getDeclaringClass()) {
       return assignedTo(Objects.requireNonNull(type.getSuperclass()), field);
     }
-    return values.size() == 1 ? values.iterator().next() : UNKNOWN;
+    return values.size() == 1 && !values.contains(UNTOUCHED) ? values.iterator().next() : UNKNOWN;
   }
 
-  /// Whether a result of [#assignedTo] may depend on the arguments of a constructor.
-  static boolean mayUseArguments(List<Instruction> code) {
-    return code.equals(UNKNOWN)
-        || code.stream().anyMatch(it -> it.opcode >= ILOAD && it.opcode <= ALOAD_3);
+  /// The instructions of each constructor, by its descriptor.
+  static Map<String, List<Instruction>> bodies(Class<?> type) throws IOException {
+    ConstructorCode file = new ConstructorCode(type);
+    Map<String, List<Instruction>> bodies = new HashMap<>();
+    file.readConstructors(
+        (descriptor, code, end) -> {
+          List<Instruction> body = new ArrayList<>();
+          for (int at = 0; at < code.limit(); at += length(code, at)) {
+            int opcode = Byte.toUnsignedInt(code.get(at));
+            body.add(new Instruction(opcode, file.operand(opcode, code, at + 1)));
+          }
+          bodies.put(String.valueOf(descriptor), body);
+        });
+    return bodies;
   }
 
   /// The statements `if ((mask & bit) != 0) ...` of one constructor, with which Kotlin assigns
@@ -243,6 +258,10 @@ final class ConstructorCode {
   }
 
   private @Nullable Object operand(int opcode, ByteBuffer code, int at) {
+    if (opcode >= ILOAD && opcode <= ALOAD_3) {
+      return new Local(
+          opcode < ILOAD_0 ? Byte.toUnsignedInt(code.get(at)) : (opcode - ILOAD_0) % 4);
+    }
     return switch (opcode) {
       case BIPUSH -> (int) code.get(at);
       case SIPUSH -> (int) code.getShort(at);

@@ -111,15 +111,14 @@ final class DataClass {
         .anyMatch(method -> method.getName().matches("component" + number + "([-$].*)?"));
   }
 
-  /// The number of bit masks in a constructor that assigns default arguments; 0 for any other.
-  static int masksOf(Constructor<?> constructor) {
+  /// Whether a constructor assigns default arguments, and takes one bit mask of the absent ones.
+  static boolean takesOneMask(Constructor<?> constructor) {
     Class<?>[] parameters = constructor.getParameterTypes();
-    int last = parameters.length - 1;
-    return last >= 2
-            && parameters[last].getName().equals(MARKER)
-            && parameters[last - 1] == int.class
-        ? (last + Integer.SIZE) / (Integer.SIZE + 1)
-        : 0;
+    int mask = parameters.length - 2;
+    return mask >= 1
+        && mask <= Integer.SIZE
+        && parameters[mask] == int.class
+        && parameters[mask + 1].getName().equals(MARKER);
   }
 
   private boolean takesMasks(Class<?>[] parameters) {

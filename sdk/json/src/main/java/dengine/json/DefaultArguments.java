@@ -44,9 +44,14 @@ final class DefaultArguments {
     if (dataClass == null) {
       return Map.of();
     }
+    return fields.size() <= Integer.SIZE ? assignments(type, dataClass.defaultsDescriptor()) : null;
+  }
+
+  /// The same for any constructor of Kotlin that takes one bit mask.
+  static @Nullable Map<Integer, List<Instruction>> assignments(Class<?> type, String descriptor) {
     Map<Integer, List<Instruction>> byBit = new HashMap<>();
     try {
-      var statements = ConstructorCode.maskedStatements(type, dataClass.defaultsDescriptor());
+      var statements = ConstructorCode.maskedStatements(type, descriptor);
       statements.forEach(
           (load, body) -> {
             if (new Expressions(type, false).evaluate(List.of(load), int.class)
@@ -55,7 +60,7 @@ final class DefaultArguments {
             }
           });
       boolean isComplete = !byBit.isEmpty() && byBit.size() == statements.size();
-      return isComplete && fields.size() <= Integer.SIZE ? byBit : null;
+      return isComplete ? byBit : null;
     } catch (IOException | RuntimeException unreadable) {
       return null;
     }

@@ -29,7 +29,7 @@ record Expressions(Class<?> type, boolean callsMethods) {
   /// The methods whose result differs between nodes, although two calls in a row may agree.
   private static final Pattern LOCAL =
       Pattern.compile(
-          "java/lang/(System|Runtime|Thread)\\..*|.*(Random|Clock).*|.*\\.(now|random)");
+          "java/lang/(System|Runtime|Thread)\\.(?!arraycopy).*|.*(Random|Clock).*|.*\\.(now|random)");
 
   /// The methods that leave a shared collection unchanged.
   private static final Pattern READERS = Pattern.compile("get\\w*|size|keySet|values|stream|clone");
@@ -57,7 +57,7 @@ record Expressions(Class<?> type, boolean callsMethods) {
   private static final int NEWARRAY = 0xbc;
   private static final int CHECKCAST = 0xc0;
 
-  /// Whether an expression calls a method that reads the clock, chance or the environment.
+  /// Whether the code calls a method that reads the clock, chance or the environment.
   static boolean differsBetweenNodes(List<Instruction> code) {
     return code.stream()
         .anyMatch(
@@ -110,7 +110,8 @@ record Expressions(Class<?> type, boolean callsMethods) {
           && stack.add(Array.newInstance(target.getComponentType(), length));
     }
     if (instruction.operand() != null) {
-      return stack.add(instruction.operand());
+      return !(instruction.operand() instanceof ConstructorCode.Local)
+          && stack.add(instruction.operand());
     }
     if (opcode >= ICONST_M1 && opcode < ICONST_M1 + CONSTANTS.size()) {
       return stack.add(CONSTANTS.get(opcode - ICONST_M1));

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +22,7 @@ final class JsonInput {
 
   private static final Pattern ZERO = Pattern.compile("0(?:\\.0++)?");
   private static final String NOT_UTF8 = "the JSON is not valid UTF-8";
+  private static final JsonState.Listener NO_LISTENER = new JsonState.Listener() {};
   private static final int END = -1;
   private static final int BUFFER_BYTES = 8192;
 
@@ -70,8 +70,8 @@ final class JsonInput {
   /// Whether such a component has been skipped.
   boolean hasSkipped;
 
-  /// Gets each field of a state that the input lacks, and whose initial value is unknown.
-  Consumer<String> leftEmpty = field -> {};
+  /// Learns of the fields of a state that the input lacks.
+  JsonState.Listener listener = NO_LISTENER;
 
   private JsonInput(
       Dialect dialect, @Nullable InputStream source, byte[] buffer, int from, int limit) {

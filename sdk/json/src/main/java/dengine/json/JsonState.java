@@ -35,6 +35,9 @@ public final class JsonState<S> {
 
     /// A snapshot lacks a field whose initial value is unknown, so it is null, 0 or false.
     default void leftEmpty(String field) {}
+
+    /// A snapshot lacks a field, which may have been computed from values that commands change.
+    default void computed(String field) {}
   }
 
   /// Writes a copy of a state, whose collections need only have the right contents.
@@ -174,7 +177,7 @@ public final class JsonState<S> {
     try {
       JsonInput json = JsonInput.of(Dialect.STATE, in);
       json.isTrial = isTrial;
-      json.leftEmpty = listener::leftEmpty;
+      json.listener = listener;
       Object state = shape.readInto(isTrial ? factory.get() : create(), json);
       json.end();
       return state;

@@ -4,107 +4,66 @@ import java.io.IOException;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
-import java.lang.reflect.Field;
-import java.lang.reflect.Parameter;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Calls one constructor with the values that a snapshot has for an object. Thread-safe.
+/// Calls one constructor with the values that a snapshot has for an object. Immutable.
 ///
-/// A field matches a parameter if the constructor puts that argument into it. Class files usually
-/// lack the names of parameters, so fields of the same type are tried in their order, and the new
-/// object shows whether they were the right ones.
+/// A stored value matches a parameter if the constructor puts that argument into the same field.
+/// [ParameterFields] names the candidates, and the new object shows whether they were right.
 final class MatchedConstructor {
-  /// Enough for five parameters of one type, in any order.
-  private static final int MAX_MATCHINGS = 120;
+  /// Enough for four parameters of one type that are passed on to a superclass, in any order.
+  private static final int MAX_MATCHINGS = 24;
+
+  /// Stands for the field of a parameter that gets its default value in Kotlin.
+  private static final int DEFAULT = -1;
 
   private final Constructor<?> constructor;
-  private final List<Field> fields;
   private final Members access;
+  private final ParameterFields fields;
 
-  /// The number of bit masks with which Kotlin marks the arguments that get their default values.
-  private final int masks;
+  /// Without the bit mask and the marker that Kotlin adds for default values.
+  private final MethodType signature;
 
-  /// For each parameter, the fields that it may set.
-  private final List<int[]> candidates;
+  /// The bits of the parameters that have default values.
+  private final Set<Integer> defaults;
 
-  /// The field of each parameter in the latest call that has succeeded.
-  private volatile @Nullable List<Integer> latest;
+  private final List<List<Integer>> direct;
+  private final List<Integer> indirect;
 
-  /// @param fromArguments the fields that a constructor may compute from its arguments
-  MatchedConstructor(
-      Constructor<?> constructor, List<Field> fields, Members access, BitSet fromArguments) {
+  MatchedConstructor(Constructor<?> constructor, Members access, ParameterFields fields) {
     this.constructor = constructor;
-    this.fields = fields;
     this.access = access;
-    this.masks = DataClass.masksOf(constructor);
-    int count = constructor.getParameterCount() - (masks == 0 ? 0 : masks + 1);
-    this.candidates =
-        Arrays.stream(constructor.getParameters(), 0, count)
-            .map(parameter -> candidatesFor(parameter, fields, fromArguments))
+    this.fields = fields;
+    MethodType all = MethodType.methodType(void.class, constructor.getParameterTypes());
+    boolean hasMask = DataClass.takesOneMask(constructor);
+    MethodType declared =
+        hasMask ? all.dropParameterTypes(all.parameterCount() - 2, all.parameterCount()) : all;
+    var byBit =
+        hasMask
+            ? DefaultArguments.assignments(constructor.getDeclaringClass(), all.descriptorString())
+            : null;
+    this.signature = declared;
+    this.defaults = byBit == null ? Set.of() : byBit.keySet();
+    this.direct =
+        IntStream.range(0, declared.parameterCount())
+            .mapToObj(i -> fields.direct(declared, i))
             .toList();
+    this.indirect = fields.indirect(declared);
   }
 
-  private static int[] candidatesFor(
-      Parameter parameter, List<Field> fields, BitSet fromArguments) {
-    int named = fields.stream().map(Field::getName).toList().indexOf(parameter.getName());
-    Class<?> taken = boxed(parameter.getType());
-    return (named < 0 ? fromArguments.stream() : IntStream.of(named))
-        .filter(i -> taken.isAssignableFrom(boxed(fields.get(i).getType())))
-        .toArray();
-  }
-
-  private static Class<?> boxed(Class<?> type) {
-    return MethodType.methodType(type).wrap().returnType();
-  }
-
-  /// The fields of a new object; null if no stored values match, or the constructor rejects them.
-  @Nullable Object @Nullable [] call(StoredObject stored) {
-    List<Integer> known = latest;
-    if (known != null) {
-      @Nullable Object[] created = call(stored, known);
-      if (created != null) {
-        return created;
-      }
-    }
-    for (List<Integer> matching : matchings(stored)) {
-      @Nullable Object[] created = call(stored, matching);
-      if (created != null) {
-        latest = matching;
-        return created;
-      }
-    }
-    return null;
-  }
-
-  private @Nullable Object @Nullable [] call(StoredObject stored, List<Integer> matching) {
-    try {
-      @Nullable Object[] created = access.get(constructor.newInstance(arguments(stored, matching)));
-      for (int field : matching) {
-        if (stored.has(field) && !stored.areEqual(field, created[field], stored.values()[field])) {
-          return null;
-        }
-      }
-      return created;
-    } catch (ReflectiveOperationException | IOException | RuntimeException rejected) {
-      return null;
-    }
-  }
-
-  /// The first ways to give each parameter a field of its own.
-  private List<List<Integer>> matchings(StoredObject stored) {
+  /// The ways in which the parameters may match: each lists the field of every parameter.
+  List<List<Integer>> matchings(StoredObject stored) {
     List<List<Integer>> matchings = List.of(List.of());
-    for (int[] possible : candidates) {
+    for (int i = 0; i < direct.size(); i++) {
+      List<Integer> candidates = candidates(stored, i);
       List<List<Integer>> longer = new ArrayList<>();
       for (List<Integer> start : matchings) {
-        for (int field : possible) {
-          if (longer.size() < MAX_MATCHINGS
-              && !start.contains(field)
-              && (stored.has(field) || masks > 0)) {
+        for (int field : candidates) {
+          if (longer.size() < MAX_MATCHINGS && (field == DEFAULT || !start.contains(field))) {
             List<Integer> matching = new ArrayList<>(start);
             matching.add(field);
             longer.add(matching);
@@ -116,21 +75,64 @@ final class MatchedConstructor {
     return matchings;
   }
 
+  private List<Integer> candidates(StoredObject stored, int parameter) {
+    List<Integer> found = new ArrayList<>(direct.get(parameter));
+    found.removeIf(field -> !stored.has(field));
+    boolean isNew = found.isEmpty();
+    if (isNew) {
+      found.addAll(indirect);
+      // An empty field that no constructor assigns would seem to match any parameter.
+      found.removeIf(i -> !stored.has(i) || (!fields.isAssigned(i) && stored.isEmpty(i)));
+    }
+    found.removeIf(field -> !fits(stored.values()[field], parameter));
+    if (isNew && defaults.contains(1 << parameter)) {
+      found.add(direct.get(parameter).isEmpty() ? found.size() : 0, DEFAULT);
+    }
+    return found;
+  }
+
+  private boolean fits(@Nullable Object value, int parameter) {
+    return value == null
+        ? !signature.parameterType(parameter).isPrimitive()
+        : signature.wrap().parameterType(parameter).isInstance(narrowed(value, parameter));
+  }
+
+  /// A `long` field may come from an `int`. A value that is too large then fails to match.
+  private @Nullable Object narrowed(@Nullable Object value, int parameter) {
+    return signature.parameterType(parameter) == int.class && value instanceof Long number
+        ? (Object) number.intValue()
+        : value;
+  }
+
+  /// The fields of a new object; null if the values do not match, or the constructor rejects them.
+  @Nullable Object @Nullable [] call(StoredObject stored, List<Integer> matching) {
+    try {
+      @Nullable Object[] created = access.get(constructor.newInstance(arguments(stored, matching)));
+      for (int field : matching) {
+        if (field != DEFAULT && !stored.areEqual(field, created[field], stored.values()[field])) {
+          return null;
+        }
+      }
+      return created;
+    } catch (ReflectiveOperationException | IOException | RuntimeException rejected) {
+      return null;
+    }
+  }
+
   private @Nullable Object[] arguments(StoredObject stored, List<Integer> matching)
       throws IOException {
     @Nullable Object[] arguments = new Object[constructor.getParameterCount()];
-    int[] absent = new int[masks];
+    int mask = 0;
     for (int i = 0; i < matching.size(); i++) {
-      int field = matching.get(i);
-      if (stored.has(field) || masks == 0) {
-        arguments[i] = stored.copyOf(field);
+      if (matching.get(i) == DEFAULT) {
+        mask |= 1 << i;
+        arguments[i] = Array.get(Array.newInstance(signature.parameterType(i), 1), 0);
       } else {
-        absent[i / Integer.SIZE] |= 1 << (i % Integer.SIZE);
-        arguments[i] = Array.get(Array.newInstance(fields.get(field).getType(), 1), 0);
+        arguments[i] = narrowed(stored.copyOf(matching.get(i)), i);
       }
     }
-    for (int i = 0; i < masks; i++) {
-      arguments[matching.size() + i] = absent[i];
+    if (arguments.length > matching.size()) {
+      arguments[matching.size()] = mask;
     }
     return arguments;
   }

@@ -40,15 +40,23 @@ final class SkippedInitializers {
     if (isIncomplete(values)) {
       fill(values, defaultArguments(values));
     }
-    if (isIncomplete(values)) {
-      fill(values, constructed().of(stored));
+    if (!isIncomplete(values)) {
+      return;
     }
+    ConstructedValues.Sample sample = constructed().of(stored);
     for (int i = 0; i < values.length; i++) {
-      if (!stored.has(i)) {
-        values[i] = initialValue(fields.get(i), stored.members().get(i));
+      if (stored.has(i)) {
+        continue;
       }
+      ObjectShape.Member member = stored.members().get(i);
+      Object constant = initialValue(fields.get(i), member);
+      values[i] = sample.values()[i] == Members.Mark.ABSENT ? constant : sample.values()[i];
       if (!stored.has(i)) {
-        in.leftEmpty.accept(stored.members().get(i).location());
+        in.listener.leftEmpty(member.location());
+      } else if (constant == Members.Mark.ABSENT
+          && sample.hasMutableArguments()
+          && !stored.isEmpty(i)) {
+        in.listener.computed(member.location());
       }
     }
   }

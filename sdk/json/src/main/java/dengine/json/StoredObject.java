@@ -19,12 +19,15 @@ record StoredObject(List<ObjectShape.Member> members, @Nullable Object[] values,
     return values[field] != Members.Mark.ABSENT;
   }
 
+  /// Whether a field is null, 0, false or empty.
+  boolean isEmpty(int field) {
+    Object value = values[field];
+    return value == null || members.get(field).shape().isDefault(value);
+  }
+
   /// A copy that the application's code may change without harm to the stored value.
   @Nullable Object copyOf(int field) throws IOException {
     Object value = values[field];
-    if (!has(field)) {
-      throw new JsonException("the snapshot lacks the field");
-    }
     if (value == null || !Mutability.mayChange(value)) {
       return value;
     }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -52,13 +53,19 @@ final class AddedFieldsTest {
 
   static final class Person {
     final String name;
-    String status = "active";
+    String status;
 
     final String nickname;
 
     Person(String full, String familiar) {
       name = full;
       nickname = familiar;
+      status = "active";
+    }
+
+    Person(Thread.State state) {
+      this("nobody", "");
+      status = state.name();
     }
   }
 
@@ -66,7 +73,6 @@ final class AddedFieldsTest {
     final String user;
 
     UUID token = UUID.randomUUID();
-    LocalDate day = LocalDate.now(ZoneOffset.UTC);
     long started = timestamp();
 
     Session(String user) {
@@ -108,7 +114,38 @@ final class AddedFieldsTest {
     }
   }
 
+  static final class Pass {
+    final int years;
+
+    final int lastYear;
+
+    Pass(int years) {
+      LocalDate today = LocalDate.now(ZoneOffset.UTC);
+      this.years = years;
+      this.lastYear = today.getYear() + years;
+    }
+  }
+
+  static final class Wallet {
+    long balance;
+    final List<String> cards = new ArrayList<>();
+
+    final long opening;
+    final List<String> view = Collections.unmodifiableList(cards);
+
+    Wallet(int amount) {
+      deposit(amount);
+      opening = amount;
+    }
+
+    private void deposit(int amount) {
+      balance += amount;
+    }
+  }
+
   static final class State {
+    final List<Pass> passes = new ArrayList<>();
+    final List<Wallet> wallets = new ArrayList<>();
     final List<Account> accounts = new ArrayList<>();
     final List<Person> people = new ArrayList<>();
     final List<Session> sessions = new ArrayList<>();
@@ -118,12 +155,19 @@ final class AddedFieldsTest {
 
   private final List<String> reported = new ArrayList<>();
 
+  private final List<String> doubted = new ArrayList<>();
+
   private State read(String json) throws IOException {
     var listener =
         new JsonState.Listener() {
           @Override
           public void leftEmpty(String field) {
             reported.add(field);
+          }
+
+          @Override
+          public void computed(String field) {
+            doubted.add(field);
           }
         };
     byte[] stored = json.replace('\'', '"').getBytes(UTF_8);
@@ -156,10 +200,8 @@ final class AddedFieldsTest {
   void aValueThatDiffersBetweenNodesIsLeftEmptyInEveryObject() throws IOException {
     List<Session> sessions = read("{'sessions':[{'user':'ada'},{'user':'bob'}]}").sessions;
 
-    assertThat(sessions)
-        .map(it -> it.token + " " + it.day + " " + it.started)
-        .containsOnly("null null 0");
-    assertThat(reported).containsOnly("Session.token", "Session.day", "Session.started");
+    assertThat(sessions).map(it -> it.token + " " + it.started).containsOnly("null 0");
+    assertThat(reported).containsOnly("Session.token", "Session.started");
   }
 
   @Test
@@ -179,5 +221,26 @@ final class AddedFieldsTest {
 
     assertThat(seats).map(it -> it.price).containsExactly(10, 0);
     assertThat(reported).containsExactly("Seat.price");
+  }
+
+  @Test
+  void aConstructorThatReadsTheDateIsNotCalled() throws IOException {
+    assertThat(read("{'passes':[{'years':2}]}").passes.get(0).lastYear).isZero();
+    assertThat(reported).containsExactly("Pass.lastYear");
+  }
+
+  @Test
+  void aValueFromAChangingFieldAndAViewAreReported() throws IOException {
+    Wallet wallet = read("{'wallets':[{'balance':70,'cards':['visa']}]}").wallets.get(0);
+
+    assertThat(wallet.opening).isEqualTo(70);
+    assertThat(doubted).containsExactly("Wallet.opening");
+    assertThat(reported).containsExactly("Wallet.view");
+  }
+
+  @Test
+  void aValueFromFinalFieldsIsNotReported() throws IOException {
+    assertThat(read("{'seats':[{'row':1}]}").seats.get(0).price).isEqualTo(10);
+    assertThat(doubted).isEmpty();
   }
 }
