@@ -266,7 +266,8 @@ final class ServiceJsonTest {
     }
   }
 
-  record Parcel(double weight, Float height, Job job, Thread.State state) {}
+  record Parcel(
+      double weight, Float height, Job job, Thread.State state, Map<Job, Integer> stops) {}
 
   record Weigh() implements Query<Parcel> {}
 

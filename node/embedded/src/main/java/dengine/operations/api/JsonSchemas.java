@@ -189,7 +189,9 @@ final class JsonSchemas {
             List.of(
                 part(graph, type, TypeGraph.KEY, isSent),
                 part(graph, type, TypeGraph.VALUE, isSent)));
-    JsonObject pair = object("type", "array", "items", either, "minItems", 2, "maxItems", 2);
+    JsonObject pair =
+        object(
+            "type", "array", "items", usesUnions ? either : object(), "minItems", 2, "maxItems", 2);
     return object(
         "type",
         "array",
