@@ -102,6 +102,9 @@ final class SnapshotSaver {
         if (file.bytes() == 0) {
           throw e; // the transfer did not even start
         }
+        if (isTimedOut()) {
+          throw notInTime(file.bytes());
+        }
         why = message(e);
       } catch (ClusterUnavailableException | NotLeaderException | OutcomeUnknownException e) {
         if (!found || isTimedOut()) {
@@ -209,6 +212,16 @@ final class SnapshotSaver {
         && timeout.get().minusNanos(System.nanoTime() - start).toMillis() <= 0;
   }
 
+  private CommandException notInTime(long bytes) {
+    return new CommandException(
+        ExitCode.UNAVAILABLE,
+        "the snapshot was not saved within --timeout "
+            + timeout.orElseThrow().toMillis()
+            + " ms; the "
+            + bytes
+            + " bytes received were deleted: use a longer timeout, or none");
+  }
+
   /// Stops the transfer at the command's timeout, and prints its progress.
   private final class TransferStream extends FilterOutputStream {
 
@@ -223,13 +236,7 @@ final class SnapshotSaver {
     @Override
     public void write(byte[] content, int offset, int length) throws IOException {
       if (isTimedOut()) {
-        throw new CommandException(
-            ExitCode.UNAVAILABLE,
-            "the snapshot was not saved within --timeout "
-                + timeout.orElseThrow().toMillis()
-                + " ms; the "
-                + bytes
-                + " bytes received were deleted: use a longer timeout, or none");
+        throw notInTime(bytes);
       }
       if (bytes == 0 && timeout.isPresent()) {
         disconnectAtTimeout();

@@ -101,7 +101,10 @@ final class SnapshotSaveTest {
   @Tag("medium")
   void aTransferThatFreezesEndsAtTheTimeoutOfTheCommand() {
     shell.admin.duringSave =
-        () -> assertThat(shell.adminClosed).succeedsWithin(Duration.ofSeconds(50));
+        () -> {
+          assertThat(shell.adminClosed).succeedsWithin(Duration.ofSeconds(50));
+          throw new SnapshotFailedException("the connection was closed");
+        };
 
     int code =
         shell.run("snapshot", "save", directory.resolve("frozen").toString(), "--timeout=2s");
