@@ -5,8 +5,7 @@ package dengine.api;
 /// never appended to the log.
 ///
 /// Its subclass [ClusterVersionException] means that the call needs a newer cluster version.
-public sealed class ClusterUnavailableException extends RejectedException
-    permits ClusterVersionException {
+public non-sealed class ClusterUnavailableException extends RejectedException {
 
   private static final long serialVersionUID = 1L;
 

@@ -4,8 +4,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Thrown when a request exceeds a limit or is not valid. The same request will fail again.
-public sealed class InvalidRequestException extends RejectedException
-    permits PermissionDeniedException, NotFoundException {
+public non-sealed class InvalidRequestException extends RejectedException {
 
   private static final long serialVersionUID = 1L;
 

@@ -5,8 +5,7 @@ package dengine.api;
 /// only for an idempotent write, or for a compare-and-swap whose value no other client writes.
 ///
 /// Its subclass [ResultUnavailableException] means that the write did take effect.
-public sealed class OutcomeUnknownException extends DEngineException
-    permits ResultUnavailableException {
+public non-sealed class OutcomeUnknownException extends DEngineException {
 
   private static final long serialVersionUID = 1L;
 

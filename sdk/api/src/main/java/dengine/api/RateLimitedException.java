@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /// Thrown when a limit is reached, such as a full queue. Nothing was written; retry after
 /// [#retryAfter].
-public sealed class RateLimitedException extends RejectedException permits QuotaExceededException {
+public non-sealed class RateLimitedException extends RejectedException {
 
   private static final long serialVersionUID = 1L;
   private final Duration retryAfter;

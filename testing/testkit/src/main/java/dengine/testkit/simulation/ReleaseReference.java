@@ -1,5 +1,6 @@
 package dengine.testkit.simulation;
 
+import dengine.json.ModuleAccess;
 import dengine.machine.Service;
 import dengine.machine.definition.ServiceParts;
 import java.io.Serializable;
@@ -126,8 +127,9 @@ record ReleaseReference(Class<?> owner, String name, boolean isMethod) implement
         : opened(owner.getDeclaredField(name)).get(null);
   }
 
-  private static <T extends AccessibleObject> T opened(T member) throws IllegalAccessException {
-    if (!member.trySetAccessible()) {
+  private static <T extends AccessibleObject & Member> T opened(T member)
+      throws IllegalAccessException {
+    if (!ModuleAccess.tryOpen(member)) {
       throw new IllegalAccessException(member.toString());
     }
     return member;
