@@ -20,6 +20,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -60,6 +61,28 @@ final class SlowAndFailedCallsTest {
       cluster.awaitLine(request + "call=query request=Look result=CommandRejected ", NO_TRACE);
       assertThat(cluster.lines)
           .noneMatch(line -> line.contains("secret") || line.contains("has no effect"));
+    }
+  }
+
+  /// A virtual thread that waits for an appender's lock can stop every thread that logs.
+  @Test
+  void linesAboutAVirtualThreadsCallAreLoggedByPlatformThreadsInItsTrace() {
+    List<Logger> loggers =
+        List.of(
+            Logger.getLogger("dengine.operations.SlowRequestLog"),
+            Logger.getLogger("dengine.machine.typed.FailureLog"));
+    loggers.forEach(logger -> logger.setFilter(line -> !Thread.currentThread().isVirtual()));
+    try (var cluster = new ObservedCluster(directory, Kind.PLAIN_FIELDS, 1, "1ns", false)) {
+      EmbeddedNode node = cluster.leader();
+
+      Runnable call = () -> inTrace(trace(1), () -> cluster.read(node, "fail"));
+      Thread.startVirtualThread(() -> assertThatThrownBy(call::run));
+
+      cluster.awaitLine("event=query-failed", trace(1));
+      cluster.awaitLine("event=slow-handler", trace(1));
+      cluster.awaitLine("event=slow-request", trace(1));
+    } finally {
+      loggers.forEach(logger -> logger.setFilter(null));
     }
   }
 

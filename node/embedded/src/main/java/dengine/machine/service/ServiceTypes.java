@@ -71,8 +71,8 @@ public final class ServiceTypes<S, E> {
   }) // two empty states may be equal
   public ServiceTypes(ServiceParts<S, E, Context<E>> parts) {
     this.parts = parts;
-    this.log = FailureLog.ofService(MachineName.requireValid(parts.name));
     this.observer = new CallObserver(parts.name);
+    this.log = FailureLog.ofService(MachineName.requireValid(parts.name), observer);
     this.outsideWrites = new OutsideWrites(parts.name, log, parts.forbidsOutsideWrites);
     if (parts.tables == null && parts.factory.get() == parts.factory.get()) {
       throw new IllegalArgumentException(

@@ -2,11 +2,13 @@ package dengine.machine.typed;
 
 import dengine.api.lock.BargingLock;
 import dengine.api.log.SafeLogger;
+import dengine.engine.latency.Traces;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Logs unexpected exceptions from an application's code. A bug may strike with every command, so
 /// each class of exception is logged at most once a minute. Thread-safe.
@@ -18,20 +20,22 @@ public final class FailureLog {
 
   private final BargingLock lock = new BargingLock();
   private final String owner;
+  private final @Nullable Traces traces;
   private final Map<List<?>, Line> lines = new HashMap<>();
 
   /// @param machine the name of the state machine
   public FailureLog(String machine) {
-    this(machine, "");
+    this(machine, "", null);
   }
 
-  private FailureLog(String machine, String fields) {
+  private FailureLog(String machine, String fields, @Nullable Traces traces) {
+    this.traces = traces;
     this.owner = "machine=" + machine + fields;
   }
 
   /// A log whose lines also have the field `service`, like the other lines about a service.
-  public static FailureLog ofService(String name) {
-    return new FailureLog(name, " service=" + name);
+  public static FailureLog ofService(String name, Traces traces) {
+    return new FailureLog(name, " service=" + name, traces);
   }
 
   /// Logs a failure, unless one of its kind was logged recently.
@@ -48,10 +52,9 @@ public final class FailureLog {
   public void report(String event, String source, Supplier<String> fields, Throwable failure) {
     long suppressed = admit(List.of(event, source, failure.getClass()));
     if (suppressed >= 0) {
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "event=%s %s %s suppressed=%d".formatted(event, owner, fields.get(), suppressed),
-          failure);
+      String line =
+          "event=%s %s %s suppressed=%d".formatted(event, owner, fields.get(), suppressed);
+      LogHandoff.run(traces, () -> LOG.log(System.Logger.Level.WARNING, line, failure));
     }
   }
 
@@ -59,9 +62,9 @@ public final class FailureLog {
   public void report(String event, String source, Supplier<String> fields) {
     long suppressed = admit(List.of(event, source));
     if (suppressed >= 0) {
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "event=%s %s %s suppressed=%d".formatted(event, owner, fields.get(), suppressed));
+      String line =
+          "event=%s %s %s suppressed=%d".formatted(event, owner, fields.get(), suppressed);
+      LogHandoff.run(traces, () -> LOG.log(System.Logger.Level.WARNING, line));
     }
   }
 

@@ -15,6 +15,7 @@ public final class BargingReadWriteLock {
   private final Waiters readers = new Waiters();
   private final Waiters writers = new Waiters();
   private final AtomicInteger waitingReaders = new AtomicInteger();
+  private final AtomicInteger waitingWriters = new AtomicInteger();
   private final AtomicInteger finishedWrites = new AtomicInteger();
 
   /// Whether a reader woke up to find the next write in progress. Only a running thread sets this,
@@ -33,9 +34,12 @@ public final class BargingReadWriteLock {
     if (holds == null) {
       return lock.readLock().tryLock(nanos, TimeUnit.NANOSECONDS);
     }
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
     int writes = finishedWrites.get();
-    // A timeout of zero respects a waiting writer, but never joins the queue.
-    if (!lock.readLock().tryLock(0, TimeUnit.NANOSECONDS) && !awaitTurn(writes, nanos)) {
+    boolean mayEnter = waitingWriters.get() == 0 || isHeldByCurrentThread();
+    if (!(mayEnter && lock.readLock().tryLock()) && !awaitTurn(writes, nanos)) {
       return false;
     }
     holds.count++;
@@ -77,7 +81,9 @@ public final class BargingReadWriteLock {
       isReaderOvertaken = false;
       writers.awaitUninterruptibly(() -> waitingReaders.get() == 0, YIELD_NANOS);
     }
+    waitingWriters.incrementAndGet();
     lock.writeLock().lock();
+    waitingWriters.decrementAndGet();
   }
 
   /// Ends a write of the current thread.
