@@ -9,6 +9,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetAddress;
 import java.util.Objects;
@@ -54,6 +55,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private final Port port;
   private final SocketChannel channel;
   private final InetAddress client;
+  private final AgentTap tap;
   private MemoryPool.Claim callMemory;
   private final Pace minimumPace = new Pace(1 << 10);
 
@@ -80,11 +82,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
     this.port = port;
     this.channel = channel;
     this.client = channel.remoteAddress().getAddress();
+    this.tap = new AgentTap(channel.pipeline());
     this.callMemory = port.load().calls.claim();
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
+    tap.install();
     enter(State.IDLE);
     port.connections().add(this);
     var unused =
@@ -153,7 +157,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
       int start = input.forEachByte(next -> next == '\r' || next == '\n');
       input.readerIndex(start < 0 ? input.writerIndex() : start);
       if (input.isReadable()) {
-        reader = new RequestReader(port.load(), client);
+        reader = new RequestReader(port.load(), client, tap::startRequest);
         isUnused = false;
         enter(State.READING_HEAD);
       }
@@ -245,8 +249,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
       countedIn.decrementAndGet();
       countedIn = port.connections().streams;
     }
+    HttpHeaders headers = reply.allHeaders(head != null && head.isLegacy(), !isLastRequest);
+    tap.startResponse(reply.status(), headers);
     send(
-        reply.frame(head, !isLastRequest),
+        reply.frame(head, headers),
         succeeded -> {
           then.accept(succeeded);
           if (succeeded && !isStream) {
@@ -312,6 +318,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void endRequest() {
+    tap.endResponse();
     if (reader != null) {
       reader.memory.release();
     }
@@ -366,7 +373,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     countIfTransferring();
     // Clients expect an idle connection to close, but do not retry if a new one does.
     if (isUnused && channel.pipeline().get(HttpsDetector.class) == null) {
-      reader = new RequestReader(port.load(), client);
+      reader = new RequestReader(port.load(), client, tap::startRequest);
     }
     if (reader != null) {
       reject(port.load().outOfConnections(port.connections().limit));

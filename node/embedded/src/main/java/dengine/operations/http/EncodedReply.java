@@ -32,10 +32,10 @@ record EncodedReply(
   /// The bytes to send.
   ///
   /// @param request null if it is malformed
-  ByteBuf frame(@Nullable RequestHead request, boolean keepsAlive) {
+  ByteBuf frame(@Nullable RequestHead request, HttpHeaders allHeaders) {
     boolean isLegacy = request != null && request.isLegacy();
     StringBuilder head = new StringBuilder("HTTP/1.1 " + HttpResponseStatus.valueOf(status));
-    for (Map.Entry<String, String> header : allHeaders(isLegacy, keepsAlive)) {
+    for (Map.Entry<String, String> header : allHeaders) {
       head.append("\r\n").append(header.getKey()).append(": ").append(header.getValue());
     }
     ByteBuf start = ascii(head + "\r\n\r\n");
@@ -59,7 +59,7 @@ record EncodedReply(
     return Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  private HttpHeaders allHeaders(boolean isLegacy, boolean keepsAlive) {
+  HttpHeaders allHeaders(boolean isLegacy, boolean keepsAlive) {
     HttpHeaders all =
         new DefaultHttpHeaders()
             .set("date", DateFormatter.format(Date.from(Instant.now())))

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Reads one request, and claims memory for what has arrived of it. A caller that only announces a
@@ -41,6 +42,7 @@ final class RequestReader {
   final MemoryPool.Claim memory;
   private final HttpLoad load;
   private final InetAddress client;
+  private final Consumer<HttpRequest> onHead;
   private final Decoder decoder = new Decoder();
   private @Nullable RequestHead head;
   private String target = "";
@@ -53,9 +55,10 @@ final class RequestReader {
 
   private boolean isComplete;
 
-  RequestReader(HttpLoad load, InetAddress client) {
+  RequestReader(HttpLoad load, InetAddress client, Consumer<HttpRequest> onHead) {
     this.load = load;
     this.client = client;
+    this.onHead = onHead;
     this.memory = load.uploads.claim();
   }
 
@@ -109,6 +112,7 @@ final class RequestReader {
     if (part instanceof HttpRequest request) {
       target = request.uri();
       requireWellFormed(part);
+      onHead.accept(request);
       head = RequestHead.of(request, client);
       headBytes = undeliveredBytes;
       undeliveredBytes = 0;

@@ -27,7 +27,7 @@ public final class RequestFormat {
 
   private static boolean isComplete(byte[] request) throws Rejection {
     HttpLoad load = new HttpLoad(64 << 20, 1024, () -> 0);
-    RequestReader reader = new RequestReader(load, InetAddress.getLoopbackAddress());
+    RequestReader reader = new RequestReader(load, InetAddress.getLoopbackAddress(), _ -> {});
     ByteBuf input = Unpooled.wrappedBuffer(request);
     return reader.read(input) == RequestReader.Progress.HEAD
         && reader.read(input) == RequestReader.Progress.COMPLETE;
