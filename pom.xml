@@ -50,6 +50,7 @@
     <module>testing/stress</module>
     <module>testing/bench</module>
     <module>testing/released</module>
+    <module>testing/environments</module>
     <module>testing/archtest</module>
 
     <module>examples</module>

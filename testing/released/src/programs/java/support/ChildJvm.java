@@ -21,7 +21,9 @@ public final class ChildJvm {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"));
     command.add("-Dorg.springframework.boot.logging.LoggingSystem=none");
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+    command.add("-Dprograms.main=" + main.getName());
+    // This file starts the runner with the packaging of this JVM.
+    command.add("@" + System.getProperty("programs.argumentFile"));
     command.addAll(List.of(arguments));
     Path output = Path.of(directory, "output");
     ProcessBuilder builder =

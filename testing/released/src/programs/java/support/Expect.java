@@ -11,7 +11,7 @@ public final class Expect {
   /// Only ends a hang.
   public static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   private Expect() {}
 

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 
-/// The compiled programs of some releases.
+/// The compiled programs of a release.
 ///
 /// @param classes the directory with their class files
 /// @param names their main classes
@@ -29,18 +29,16 @@ record Programs(Path classes, List<String> names) {
   /// More than a program needs for its servers.
   private static final int PORTS_PER_PROGRAM = 4;
 
-  static Programs compile(List<Release> releases, Build build, Path classes) throws IOException {
+  static Programs compile(Release release, Build build, Path classes) throws IOException {
     List<String> names = new ArrayList<>();
     List<String> arguments = new ArrayList<>(List.of("-proc:none", "-encoding", "UTF-8"));
     arguments.addAll(List.of("-cp", build.classPath(), "-d", classes.toString()));
     arguments.addAll(List.of("-sourcepath", Release.PROGRAMS.toString()));
     arguments.add(Release.PROGRAMS.resolve("support/Runner.java").toString());
-    for (Release release : releases) {
-      Path sources = Release.PROGRAMS.resolve(release.programPackage());
-      for (String file : Release.namesIn(sources)) {
-        arguments.add(sources.resolve(file).toString());
-        names.add(release.programPackage() + "." + file.replace(".java", ""));
-      }
+    Path sources = Release.PROGRAMS.resolve(release.programPackage());
+    for (String file : Release.namesIn(sources)) {
+      arguments.add(sources.resolve(file).toString());
+      names.add(release.programPackage() + "." + file.replace(".java", ""));
     }
     StringWriter messages = new StringWriter();
     PrintWriter out = new PrintWriter(messages, true);
@@ -53,12 +51,15 @@ record Programs(Path classes, List<String> names) {
     return new Programs(classes, names);
   }
 
-  /// Runs all programs in one JVM, and returns one line for each that did not pass.
+  /// Runs all programs in one JVM, and returns the stack trace of each that failed.
   List<String> run(Build build, Workspace workspace) throws IOException {
     String addresses =
         Stream.generate(TestPorts::address)
             .limit((long) names.size() * PORTS_PER_PROGRAM)
             .collect(joining(","));
+    String classPath = classes + File.pathSeparator + build.classPath();
+    Path argumentFile =
+        Files.writeString(workspace.path("java.args"), "-cp \"" + classPath + "\" support.Runner");
     List<String> options =
         List.of(
             "-XX:TieredStopAtLevel=1",
@@ -68,23 +69,20 @@ record Programs(Path classes, List<String> names) {
             "-Dorg.springframework.boot.logging.LoggingSystem=none",
             "-Dprograms.launcher=" + build.launcher(),
             "-Dprograms.addresses=" + addresses,
+            "-Dprograms.argumentFile=" + argumentFile,
             "-cp",
-            classes + File.pathSeparator + build.classPath());
+            classPath);
     Path log = workspace.path("programs.log");
     Launcher java = Launcher.java(options, "support.Runner", names.toArray(String[]::new));
     try (ChildProcess runner = workspace.isolate(java).logTo(log).start()) {
       runner.exitsWithin(TIMEOUT);
     }
-    List<String> failures = new ArrayList<>();
-    for (String name : names) {
-      Path result = workspace.path(name + ".result");
-      if (!Files.exists(result)) {
-        failures.add(name + " did not finish; " + Workspace.tail(log));
-        break;
-      } else if (!Files.readString(result).equals("passed")) {
-        failures.add(name + ": " + Files.readString(result));
-      }
+    Path failures = workspace.path("failures");
+    if (!Files.exists(failures)) {
+      return List.of("the programs did not finish; " + Workspace.tail(log));
     }
-    return failures;
+    return Stream.of(Files.readString(failures).split("(?m)^(?=\\S+ failed: )"))
+        .filter(trace -> !trace.isEmpty())
+        .toList();
   }
 }

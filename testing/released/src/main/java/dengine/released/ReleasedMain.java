@@ -70,18 +70,6 @@ public final class ReleasedMain {
   }
 
   @Command(
-      name = "programs",
-      description = "Compile the programs of all releases against this build, and run them.")
-  int programs() throws IOException, InterruptedException {
-    Checks checks = new Checks();
-    Programs programs = Programs.compile(Release.all(), Build.current(), checks.path("classes"));
-    checks.start(
-        programs.names().size() + " programs",
-        workspace -> programs.run(Build.current(), workspace));
-    return checks.finish();
-  }
-
-  @Command(
       name = "binaries",
       description =
           "Compile a release's programs against that release. Run those classes on it, and on"
@@ -91,11 +79,11 @@ public final class ReleasedMain {
       @Parameters(paramLabel = "DIRECTORY", description = "What build-release has printed.")
           Path home)
       throws IOException, InterruptedException {
-    List<Release> releases = List.of(release(version));
+    Release release = release(version);
     require(Files.isDirectory(home.resolve("lib")), home + " is not the output of build-release");
     Build old = Build.in(home);
     Checks checks = new Checks();
-    Programs programs = Programs.compile(releases, old, checks.path("classes"));
+    Programs programs = Programs.compile(release, old, checks.path("classes"));
     checks.start(version + " programs on the release", workspace -> programs.run(old, workspace));
     checks.start(
         version + " programs on this build", workspace -> programs.run(Build.current(), workspace));

@@ -1,0 +1,7 @@
+package parcels;
+
+/// Where a node keeps its rows.
+public enum Store {
+  MEMORY,
+  ROCKSDB
+}

@@ -1,0 +1,112 @@
+package parcels.carriers;
+
+import dengine.api.Bytes;
+import dengine.api.Client;
+import dengine.api.ReadPolicy;
+import dengine.api.WatchEvent;
+import dengine.api.service.ServiceClient;
+import dengine.recipes.DistributedLock;
+import dengine.recipes.Holding;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import parcels.Depot.Recall;
+import parcels.Depot.Tracking;
+import parcels.Depot.Waiting;
+import parcels.Nodes;
+import parcels.Store;
+import support.Expect;
+
+/// Bursts of heavy requests occupy all carriers, and strand the other requests in the middle of
+/// their calls. Jobs on platform threads must still be served, and their locks renewed.
+public final class BusyCallers {
+  private static final int BURSTS = 80;
+  private static final int CARRIERS = Integer.getInteger("jdk.virtualThreadScheduler.parallelism");
+
+  /// Frequent renewals keep the bursts short. It is no failure if a busy machine loses such a lock.
+  private static final Duration SHORT_LIFE = Duration.ofSeconds(2);
+
+  private final Client keys;
+  private final ServiceClient<Tracking> depot;
+  private final AtomicInteger busyCarriers = new AtomicInteger();
+  private final AtomicInteger renewals = new AtomicInteger();
+  private final Set<Bytes> seenKeys = ConcurrentHashMap.newKeySet();
+  private volatile boolean isBurst;
+
+  private BusyCallers(Nodes nodes) {
+    keys = nodes.leader().client();
+    depot = nodes.depot();
+  }
+
+  public static void main(String[] arguments) {
+    try (Nodes nodes = Nodes.single(arguments[0], Store.MEMORY)) {
+      new BusyCallers(nodes).run();
+    }
+  }
+
+  private void run() {
+    try (Holding lasting = DistributedLock.of(keys, "job").withTimeToLive(Expect.TIMEOUT).lock();
+        var watch = keys.watchPrefix("/locks/job")) {
+      watch.listen(this::countRenewal);
+      Requests requests = new Requests(this::serve);
+      try {
+        for (int i = 0; i < BURSTS; i++) {
+          burst(requests, "job-" + i);
+        }
+      } finally {
+        requests.stop();
+      }
+    }
+  }
+
+  private void countRenewal(WatchEvent event) {
+    if (event instanceof WatchEvent.Put put && !seenKeys.add(put.key())) {
+      renewals.incrementAndGet();
+    }
+  }
+
+  private void serve(int number) {
+    try (Holding cart =
+        DistributedLock.of(keys, "cart-" + number).withTimeToLive(Expect.TIMEOUT).lock()) {
+      occupyCarrierDuringBurst();
+      depot.query(new Waiting(), ReadPolicy.LEASE);
+    }
+    occupyCarrierDuringBurst();
+  }
+
+  private void occupyCarrierDuringBurst() {
+    if (isBurst) {
+      busyCarriers.incrementAndGet();
+      while (isBurst) {
+        Thread.onSpinWait();
+      }
+      busyCarriers.decrementAndGet();
+    }
+  }
+
+  /// The job keeps its lock until the node stops.
+  private void startJob(String name) {
+    var unused = DistributedLock.of(keys, name).withTimeToLive(SHORT_LIFE).lock();
+    depot.submit(new Recall(1));
+    Expect.equal(depot.query(new Waiting()), 0L);
+  }
+
+  /// The job gets a thread of its own, so that the burst ends even if the job is stuck.
+  private void burst(Requests requests, String job) {
+    requests.awaitMore(1);
+    isBurst = true;
+    try {
+      requests.await("all carriers are busy", () -> busyCarriers.get() >= CARRIERS);
+      var done = CompletableFuture.runAsync(() -> startJob(job), Thread.ofPlatform()::start);
+      requests.await("a platform thread is served while all carriers are busy", done::isDone);
+      done.join();
+      int before = renewals.get();
+      requests.await(
+          "a lock is renewed while all carriers are busy", () -> renewals.get() > before);
+    } finally {
+      isBurst = false;
+    }
+  }
+}
