@@ -8,6 +8,9 @@ import java.util.stream.Stream;
 /// Runs an application on the data in the working directory, and exits without a shutdown.
 public final class ApplicationMain {
 
+  /// The directory in which an application may keep an earlier state of its last node.
+  public static final String OLDER_COPY = "older-copy";
+
   private ApplicationMain() {}
 
   /// Takes a task, the file to which it writes its facts, and `STORE@ADDRESS` for each node.
@@ -35,6 +38,11 @@ public final class ApplicationMain {
       case "check-library" -> new LibraryCluster(members).check();
       case "fill-desk" -> new DeskCluster(members).fill();
       case "check-desk" -> new DeskCluster(members).check();
+      case "fill-museum" -> new MuseumRecording(members).fill();
+      case "back-up-museum" -> new MuseumRecording(members).backUp();
+      case "check-museum" -> new MuseumCheck(members).check();
+      case "fill-turnstile" -> new TurnstileNode(members).fill();
+      case "check-turnstile" -> new TurnstileNode(members).check();
       default -> throw new IllegalArgumentException("unknown task " + task);
     };
   }

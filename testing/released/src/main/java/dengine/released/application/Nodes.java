@@ -77,23 +77,34 @@ final class Nodes<N extends EmbeddedNode> {
 
   /// Starts a node of the key-value store, with services that have tables.
   EmbeddedEngine engine(int id, Service<?, ?>... services) {
+    return builder(id, services).start();
+  }
+
+  /// Prepares the node that [#engine] starts.
+  EmbeddedEngine.Builder builder(int id, Service<?, ?>... services) {
     ServerConfig config =
         settings(id)
             .set("storage.state_machine", members.get(id - 1).store())
             .set("monitoring.service_tools", "true")
+            .set("monitoring.data_tools", "true")
             .build();
     EmbeddedEngine.Builder builder =
         EmbeddedEngine.builder(config).clock(clock).customize(typed -> typed.withDeadline(TIMEOUT));
     Stream.of(services).forEach(builder::service);
-    return builder.start();
+    return builder;
   }
 
   /// Stops the running nodes gracefully, starts all members, and waits until they are ready.
   void startAll(IntFunction<N> start) {
-    running.forEach(EmbeddedNode::close);
-    running.clear();
+    stopAll();
     IntStream.rangeClosed(1, size()).mapToObj(start).forEach(this::add);
     running.forEach(node -> node.waitReady(TIMEOUT));
+  }
+
+  /// Stops the running nodes gracefully.
+  void stopAll() {
+    running.forEach(EmbeddedNode::close);
+    running.clear();
   }
 
   /// Adds a node that the caller has started.

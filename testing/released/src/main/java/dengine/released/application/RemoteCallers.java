@@ -27,6 +27,7 @@ import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -125,14 +126,19 @@ record RemoteCallers(Channel channel) {
     ServiceResponse response = call(ServiceGrpc::newBlockingStub, stub -> stub.submit(request));
     return switch (response.getOutcomeCase()) {
       case RESULT -> response.getResult();
-      case REJECTED -> "rejected: " + response.getRejected();
+      case REJECTED -> "rejected: " + response.getRejected() + codeAndDetails(response);
       case FAILED -> "failed";
       default -> response.getOutcomeCase().name();
     };
   }
 
+  private static String codeAndDetails(ServiceResponse rejection) {
+    String code = rejection.getCode();
+    return code.isEmpty() ? "" : " (" + code + " " + new TreeMap<>(rejection.getDetailsMap()) + ")";
+  }
+
   /// Retries until the node responds or denies the call.
-  private <S extends AbstractStub<S>, R> R call(Function<Channel, S> stub, Function<S, R> rpc) {
+  <S extends AbstractStub<S>, R> R call(Function<Channel, S> stub, Function<S, R> rpc) {
     return Waiting.await("a response of the node")
         .ignoreExceptionsMatching(
             thrown ->

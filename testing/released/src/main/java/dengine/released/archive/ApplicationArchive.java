@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /// The data of an application with a state machine or services, which [ApplicationMain] opens.
 ///
-/// @param application `ledger`, `catalog`, `library` or `desk`
+/// @param application `ledger`, `catalog`, `library`, `desk`, `museum` or `turnstile`
 record ApplicationArchive(String application, Layout layout) implements Archive {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(8);
@@ -43,7 +43,11 @@ record ApplicationArchive(String application, Layout layout) implements Archive 
   ///
   /// @param written what the application reported before it was killed
   void record(Facts written, Workspace workspace, Path archive) throws IOException {
-    workspace.pack(layout.files(), archive.resolve(Layout.DATA));
+    List<String> files = new ArrayList<>(layout.files());
+    if (!layout.backup() && Files.exists(workspace.path(ApplicationMain.OLDER_COPY))) {
+      files.add(ApplicationMain.OLDER_COPY);
+    }
+    workspace.pack(files, archive.resolve(Layout.DATA));
     try (Workspace copy = new Workspace(workspace.path(archive.getFileName().toString()))) {
       layout.unpack(archive, copy);
       Facts opened = run("check", copy);

@@ -42,6 +42,16 @@ public final class Archives {
               null),
           new Application("fields", "desk", Layout.inMemory(21848, 21849, 21850), null));
 
+  /// The cluster has both stores, and its backup is restored from memory to RocksDB.
+  private static final List<Application> SINCE_SIXTH_RELEASE =
+      List.of(
+          new Application(
+              "indexes",
+              "museum",
+              Layout.inMemory(21851, 21852, 21853).withRocksDbOn(21852),
+              Layout.restored(21854).withRocksDbOn(21854)),
+          new Application("digest", "turnstile", Layout.inMemory(21855), null));
+
   /// The archive `PREFIX-killed`, and `PREFIX-backup` if there is a layout to restore it to.
   private record Application(String prefix, String name, Layout layout, @Nullable Layout restored) {
 
@@ -69,7 +79,7 @@ public final class Archives {
 
   private Archives() {}
 
-  /// The archives of a release. Releases from 0.5.0 on have those that [#record] writes.
+  /// The archives of a release. Releases from 0.6.0 on have those that [#record] writes.
   public static Map<String, Archive> of(String version) {
     return switch (version) {
       case "0.1.0" ->
@@ -84,7 +94,8 @@ public final class Archives {
       case "0.2.0" -> secondRelease();
       case "0.3.0" -> thirdRelease();
       case "0.4.0" -> fourthRelease();
-      default -> fifthRelease();
+      case "0.5.0" -> fifthRelease();
+      default -> sixthRelease();
     };
   }
 
@@ -103,6 +114,9 @@ public final class Archives {
     }
     CATALOG.record(release, scratch);
     for (Application application : SINCE_FIFTH_RELEASE) {
+      application.record(release, scratch);
+    }
+    for (Application application : SINCE_SIXTH_RELEASE) {
       application.record(release, scratch);
     }
     CodecArchive.record(release.resolve("codec-json"));
@@ -143,6 +157,12 @@ public final class Archives {
   private static Map<String, Archive> fifthRelease() {
     Map<String, Archive> archives = fourthRelease();
     SINCE_FIFTH_RELEASE.forEach(application -> application.addTo(archives));
+    return archives;
+  }
+
+  private static Map<String, Archive> sixthRelease() {
+    Map<String, Archive> archives = fifthRelease();
+    SINCE_SIXTH_RELEASE.forEach(application -> application.addTo(archives));
     return archives;
   }
 
