@@ -1,0 +1,50 @@
+package v0_6_0;
+
+import dengine.api.service.Command;
+import dengine.api.service.ServiceFailedException;
+import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EngineConfig;
+import dengine.machine.Cell;
+import dengine.machine.Service;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import support.Expect;
+
+/// A handler may write to a key, unless its service forbids that.
+public record OutsideWrites(Cell<String> lastKey) {
+
+  public record Write(String key) implements Command<Void> {}
+
+  public static void main(String[] arguments) {
+    CompletableFuture<EmbeddedEngine> node = new CompletableFuture<>();
+    var lenient = writingTo(node, "lenient");
+    var strict = writingTo(node, "strict").forbidOutsideWrites();
+    EngineConfig config = EngineConfig.of(Path.of(arguments[0])).withDeadline(Expect.TIMEOUT);
+    try (var engine = EmbeddedEngine.builder(config).service(lenient).service(strict).start()) {
+      node.complete(engine);
+
+      engine.service(lenient).submit(new Write("permitted"));
+      var failed =
+          Expect.failure(
+              ServiceFailedException.class,
+              () -> engine.service(strict).submit(new Write("forbidden")));
+
+      Expect.that(
+          failed.getCause() instanceof IllegalStateException, "the cause is " + failed.getCause());
+      Expect.that(engine.client().get("permitted").isPresent(), "the permitted key is missing");
+      Expect.that(engine.client().get("forbidden").isEmpty(), "the forbidden key exists");
+    }
+  }
+
+  private static Service<OutsideWrites, Void> writingTo(
+      CompletableFuture<EmbeddedEngine> node, String name) {
+    return Service.transactional(name, OutsideWrites.class)
+        .action(
+            Write.class,
+            (state, write, context) -> {
+              state.lastKey.set(write.key);
+              node.join().client().put(write.key, name);
+            })
+        .timeLimit(Expect.TIMEOUT);
+  }
+}
