@@ -129,6 +129,7 @@ final class UpgradeCommand implements Callable<Integer> {
     private final Map<Integer, MonitoringPort> ports = new HashMap<>();
     private final Set<Integer> upgraded = new HashSet<>();
     private final boolean withService;
+    private final boolean withIndexes;
 
     private Optional<OrderWorkload> orders = Optional.empty();
 
@@ -136,7 +137,9 @@ final class UpgradeCommand implements Callable<Integer> {
       this.cluster = cluster;
       this.setup = setup;
       this.rolling = new RollingRestart(cluster, failures::add);
-      this.withService = Installation.of(oldLauncher).filter(Installation::hasTables).isPresent();
+      Optional<Installation> old = Installation.of(oldLauncher);
+      this.withService = old.filter(Installation::hasTables).isPresent();
+      this.withIndexes = old.filter(Installation::hasIndexes).isPresent();
     }
 
     ChaosReport run() throws IOException, InterruptedException {
@@ -243,10 +246,13 @@ final class UpgradeCommand implements Callable<Integer> {
     }
 
     /// Only the leader runs handlers, so a node must lead for its release to use the stored rows,
-    /// timers and results.
+    /// indexes, timers and results.
     private void runServiceOn(int node, OrderWorkload workload) {
       cluster.makeLeader(node, PATIENCE);
       workload.awaitAcknowledged(SERVICE_COMMANDS_PER_STEP);
+      if (withIndexes) {
+        workload.auditIndexes();
+      }
     }
 
     private void start(int node, Release release) throws IOException {
@@ -258,7 +264,7 @@ final class UpgradeCommand implements Callable<Integer> {
       cluster.reconfigure(this::settings);
       Path launcher = release == Release.NEW ? setup.launcher() : oldLauncher;
       if (withService) {
-        ServiceLaunch.use(cluster, node, launcher);
+        ServiceLaunch.use(cluster, node, launcher, withIndexes);
       } else {
         cluster.launchWith(node, launcher);
       }

@@ -40,8 +40,17 @@ public record Installation(Path jar) {
 
   /// Whether this release has services with tables.
   public boolean hasTables() {
+    return has("dengine/machine/Table.class");
+  }
+
+  /// Whether the tables of this release can have indexes.
+  public boolean hasIndexes() {
+    return has("dengine/machine/TableIndex.class");
+  }
+
+  private boolean has(String resource) {
     try (URLClassLoader classes = new URLClassLoader(new URL[] {jar.toUri().toURL()}, null)) {
-      return classes.findResource("dengine/machine/Table.class") != null;
+      return classes.findResource(resource) != null;
     } catch (IOException unreadable) {
       throw new UncheckedIOException(unreadable);
     }

@@ -61,6 +61,16 @@ public final class OrderWorkload implements AutoCloseable {
         .until(() -> receipts.size() >= target);
   }
 
+  /// Compares the [OrderIndexes] with the rows on the leader. [#end] reports the differences.
+  public void auditIndexes() {
+    await(
+        "an audit of the indexes",
+        () -> {
+          violations.addAll(client.query(new OrderIndexes.Audit()));
+          return true;
+        });
+  }
+
   /// Stops the caller, waits for the timers and the consumer, and judges the result. The cluster
   /// must be whole again.
   ///

@@ -19,9 +19,20 @@ public final class ServiceLaunch {
   ///
   /// @param launcher the `bin/dengine` of the release whose libraries it uses
   public static void use(ProcessCluster cluster, int node, Path launcher) throws IOException {
+    use(cluster, node, launcher, false);
+  }
+
+  /// Like [#use(ProcessCluster, int, Path)].
+  ///
+  /// @param indexes whether the orders have indexes, which needs 0.6.0 or later on every node
+  public static void use(ProcessCluster cluster, int node, Path launcher, boolean indexes)
+      throws IOException {
     String etcd = "127.0.0.1:" + cluster.separateEtcdPort(node);
     cluster.launchWith(
-        node, jvmOptions(launcher, ServiceMain.class), ServiceMain.class, List.of(etcd));
+        node,
+        jvmOptions(launcher, ServiceMain.class),
+        ServiceMain.class,
+        List.of(etcd, String.valueOf(indexes)));
   }
 
   /// The JVM options with which an application runs on the libraries behind a `bin/dengine`.

@@ -17,15 +17,17 @@ public final class ServiceMain {
 
   private ServiceMain() {}
 
-  /// Takes the configuration file and etcd's address, and runs until it is stopped.
+  /// Takes the configuration file, etcd's address, and whether to declare the [OrderIndexes]. Runs
+  /// until it is stopped.
   public static void main(String[] arguments) {
+    var release = Boolean.parseBoolean(arguments[2]) ? OrderIndexes.SERVICE : Orders.SERVICE;
     EmbeddedEngine engine =
         EmbeddedEngine.builder(ServerConfig.load(Path.of(arguments[0])))
-            .service(Orders.SERVICE)
+            .service(release)
             .service(Bank.SERVICE)
             .serve(EtcdServer.at(arguments[1]))
             .start();
-    EmbeddedService<Orders, Orders.Change> orders = engine.service(Orders.SERVICE);
+    EmbeddedService<Orders, Orders.Change> orders = engine.service(release);
     orders.consume(
         "confirmations",
         event -> {
