@@ -13,7 +13,7 @@
 
   <artifactId>dengine-stress</artifactId>
   <name>dengine-stress</name>
-  <description>Races on real hardware, judged by jcstress. Not published.</description>
+  <description>Races on real hardware, judged by jcstress, and scenarios for Fray. Not published.</description>
 
   <properties>
     <module.name>dengine.stress</module.name>
@@ -32,6 +32,10 @@
     <dependency>
       <groupId>io.dengine</groupId>
       <artifactId>dengine-grpc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
+      <artifactId>dengine-fixtures</artifactId>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jcstress</groupId>
