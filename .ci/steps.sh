@@ -361,9 +361,15 @@ released() {
   testing/released/run check "$1"
 }
 
-# The programs that were written for each release compile against this build, and behave as their manual said.
-programs() {
-  testing/released/run programs
+# environments:GROUP: one full application and the programs of all releases, in the environments that the manual supports.
+environments() {
+  local java21
+  java21=$(provide_java21) || skip "no JDK 21"
+  if [ "$1" = release ]; then
+    python3 -m pip --version >/dev/null 2>&1 || apt_install python3-pip || skip "no pip"
+    command -v npm >/dev/null || apt_install npm || skip "no npm"
+  fi
+  testing/environments/check --java21 "$java21" "$1"
 }
 
 # binaries:VERSION: the programs of this release pass on the release itself, and the same class files pass on this build.
