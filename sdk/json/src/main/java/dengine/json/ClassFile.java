@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// The constant pool, the code and the hidden annotations of a class, as chapter 4 of the JVM
+/// The constant pool, the code and the annotations of a class, as chapter 4 of the JVM
 /// specification describes them.
 final class ClassFile {
   /// An entry of the constant pool that refers to one or two others.
@@ -26,7 +26,8 @@ final class ClassFile {
   final @Nullable Object[] pool;
   final List<Code> methods = new ArrayList<>();
 
-  /// The fields with a `@Nullable` that reflection does not show, such as the one Kotlin adds.
+  /// The fields with a `@Nullable`. Reflection shows neither Kotlin's, nor one whose class is
+  /// missing at run time, as with `requires static`.
   final Set<String> nullableFields = new HashSet<>();
 
   /// @throws IOException if the class file is not available, or not supported
@@ -73,22 +74,32 @@ final class ClassFile {
       String name = String.valueOf(pool[bytes.getChar()]);
       String descriptor = String.valueOf(pool[bytes.getChar()]);
       for (int attributes = bytes.getChar(); attributes > 0; attributes--) {
-        Object attribute = pool[bytes.getChar()];
+        String attribute = String.valueOf(pool[bytes.getChar()]);
         int length = bytes.getInt();
         int end = bytes.position() + length;
-        if ("Code".equals(attribute)) {
+        if (attribute.equals("Code")) {
           int start = bytes.position() + 8;
           int codeLength = bytes.getInt(start - 4);
           methods.add(
               new Code(name, descriptor, bytes.slice(start, codeLength), start + codeLength));
-        } else if ("RuntimeInvisibleAnnotations".equals(attribute) && !descriptor.startsWith("(")) {
-          for (int annotations = bytes.getChar(); annotations > 0; annotations--) {
-            if (readAnnotation().matches(".*[L/$]Nullable;")) {
-              nullableFields.add(name);
-            }
-          }
+        } else if (attribute.endsWith("Annotations") && !descriptor.startsWith("(")) {
+          readFieldAnnotations(name, attribute.endsWith("TypeAnnotations"));
         }
         bytes.position(end);
+      }
+    }
+  }
+
+  private void readFieldAnnotations(String field, boolean areOnTypes) {
+    for (int annotations = bytes.getChar(); annotations > 0; annotations--) {
+      int steps = 0; // from the field's type to the annotated one, such as that of its elements
+      if (areOnTypes) {
+        skip(1);
+        steps = Byte.toUnsignedInt(bytes.get());
+        skip(2 * steps);
+      }
+      if (readAnnotation().matches(".*[L/$]Nullable;") && steps == 0) {
+        nullableFields.add(field);
       }
     }
   }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.gson.annotations.SerializedName;
 import java.io.IOException;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Target;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -104,5 +106,17 @@ final class TypeGraphTest {
   @Test
   void aNullableThatReflectionDoesNotShowMakesAComponentOptional() {
     assertThat(Json.value(Noted.class).describe().root().optional()).containsExactly("note");
+  }
+
+  interface OnTypes {
+    @Target(ElementType.TYPE_USE)
+    @interface Nullable {}
+  }
+
+  record Tagged(List<@OnTypes.Nullable String> tags, @OnTypes.Nullable String note) {}
+
+  @Test
+  void aHiddenNullableOnATypeCountsUnlessItIsOnTheElements() {
+    assertThat(Json.value(Tagged.class).describe().root().optional()).containsExactly("note");
   }
 }
