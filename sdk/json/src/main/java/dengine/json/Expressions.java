@@ -29,7 +29,7 @@ record Expressions(Class<?> type, boolean callsMethods) {
   /// The methods whose result differs between nodes, although two calls in a row may agree.
   private static final Pattern LOCAL =
       Pattern.compile(
-          "java/lang/(System|Runtime|Thread)\\.(?!arraycopy).*|.*(Random|Clock).*|.*\\.(now|random)");
+          "java/lang/(System|Runtime|Thread)\\.(?!arraycopy|getLogger).*|.*(Random|Clock).*|.*\\.(now|random)");
 
   /// The methods that leave a shared collection unchanged.
   private static final Pattern READERS = Pattern.compile("get\\w*|size|keySet|values|stream|clone");
@@ -57,13 +57,14 @@ record Expressions(Class<?> type, boolean callsMethods) {
   private static final int NEWARRAY = 0xbc;
   private static final int CHECKCAST = 0xc0;
 
-  /// Whether the code calls a method that reads the clock, chance or the environment.
+  /// Whether the code asks the standard library for the time, chance or the environment.
   static boolean differsBetweenNodes(List<Instruction> code) {
     return code.stream()
         .anyMatch(
             it ->
                 it.operand() instanceof Member member
                     && member.descriptor().startsWith("(")
+                    && member.owner().matches("(java|kotlinx?)/.*")
                     && LOCAL.matcher(member.owner() + "." + member.name()).matches());
   }
 

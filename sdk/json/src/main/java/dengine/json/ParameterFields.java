@@ -57,15 +57,15 @@ final class ParameterFields {
     return assigned.contains(field);
   }
 
-  /// The fields that a constructor computes from this parameter alone, the simplest first.
+  /// The fields that a constructor computes from this parameter, the simplest first.
   List<Integer> direct(MethodType constructor, int parameter) {
     int slot = 1;
     for (Class<?> before : constructor.parameterList().subList(0, parameter)) {
       slot += before == long.class || before == double.class ? 2 : 1;
     }
-    Set<Integer> slots = Set.of(slot);
+    int loaded = slot;
     return assignments(constructor).stream()
-        .filter(it -> it.slots.equals(slots))
+        .filter(it -> it.slots.contains(loaded))
         .sorted(Comparator.comparingInt(Assignment::length))
         .map(Assignment::field)
         .toList();

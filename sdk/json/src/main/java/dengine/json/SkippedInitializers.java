@@ -55,7 +55,7 @@ final class SkippedInitializers {
         in.listener.leftEmpty(member.location());
       } else if (constant == Members.Mark.ABSENT
           && sample.hasMutableArguments()
-          && !stored.isEmpty(i)) {
+          && values[i] != null) {
         in.listener.computed(member.location());
       }
     }

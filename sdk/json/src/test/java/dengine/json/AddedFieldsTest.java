@@ -143,7 +143,24 @@ final class AddedFieldsTest {
     }
   }
 
+  record VectorClock(long count) {}
+
+  static final class Range {
+    int low;
+    int high;
+
+    final int width;
+    final VectorClock version = new VectorClock(1);
+
+    Range(int from, int to) {
+      low = from;
+      high = Math.max(from, to);
+      width = high - low;
+    }
+  }
+
   static final class State {
+    final List<Range> ranges = new ArrayList<>();
     final List<Pass> passes = new ArrayList<>();
     final List<Wallet> wallets = new ArrayList<>();
     final List<Account> accounts = new ArrayList<>();
@@ -242,5 +259,17 @@ final class AddedFieldsTest {
   void aValueFromFinalFieldsIsNotReported() throws IOException {
     assertThat(read("{'seats':[{'row':1}]}").seats.get(0).price).isEqualTo(10);
     assertThat(doubted).isEmpty();
+  }
+
+  @Test
+  void aZeroFromAChangingFieldIsReportedToo() throws IOException {
+    assertThat(read("{'ranges':[{'low':0,'high':0}]}").ranges.get(0).width).isZero();
+    assertThat(doubted).contains("Range.width");
+  }
+
+  @Test
+  void aFieldOfTwoParametersAndAClassNamedLikeAClockAreNoObstacle() throws IOException {
+    assertThat(read("{'ranges':[{'low':2,'high':9}]}").ranges.get(0).width).isEqualTo(7);
+    assertThat(reported).isEmpty();
   }
 }
