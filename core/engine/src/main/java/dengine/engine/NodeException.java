@@ -14,7 +14,7 @@ public abstract sealed class NodeException extends RuntimeException {
   }
 
   /// The node rejected the request. Nothing was written.
-  public static sealed class Refused extends NodeException permits QuotaExceeded {
+  public static non-sealed class Refused extends NodeException {
     private static final long serialVersionUID = 1L;
     private final transient Refusal refusal;
 
@@ -73,7 +73,7 @@ public abstract sealed class NodeException extends RuntimeException {
   }
 
   /// The command is or was in this node's log. It may or may not take effect.
-  public static sealed class OutcomeUnknown extends NodeException permits ResultUnavailable {
+  public static non-sealed class OutcomeUnknown extends NodeException {
     private static final long serialVersionUID = 1L;
 
     /// Creates the exception with the reason why the outcome is unknown.
