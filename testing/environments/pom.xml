@@ -17,6 +17,8 @@
 
   <properties>
     <module.name>dengine.environments</module.name>
+    <!-- The application also runs on Java 21. -->
+    <maven.compiler.release>21</maven.compiler.release>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>

@@ -26,7 +26,7 @@ public final class PlainFields {
       }
     }
 
-    final NavigableMap<String, Van> vans = new TreeMap<>(Comparator.reverseOrder());
+    final NavigableMap<String, Fleet.Van> vans = new TreeMap<>(Comparator.reverseOrder());
   }
 
   static final class NextFleet {
@@ -45,7 +45,7 @@ public final class PlainFields {
       }
     }
 
-    final NavigableMap<String, Van> vans = new TreeMap<>(Comparator.reverseOrder());
+    final NavigableMap<String, NextFleet.Van> vans = new TreeMap<>(Comparator.reverseOrder());
   }
 
   private static final Service<Fleet, Void> FIRST =

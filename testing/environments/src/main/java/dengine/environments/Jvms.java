@@ -29,7 +29,7 @@ record Jvms(Build build, Path checkout, Path java21) {
     for (Program program : build.compiled()) {
       program
           .whyNotIn(environment)
-          .map(reason -> excluded.computeIfAbsent(reason, _ -> new ArrayList<>()))
+          .map(reason -> excluded.computeIfAbsent(reason, unused -> new ArrayList<>()))
           .orElse(program.runsAlone() ? alone : names)
           .add(program.name());
     }
