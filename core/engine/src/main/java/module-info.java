@@ -13,8 +13,6 @@ module dengine.engine {
   exports dengine.engine.file;
   exports dengine.engine.identity;
   exports dengine.engine.latency;
-  exports dengine.engine.logging to
-      dengine.storage;
   exports dengine.engine.memory;
   exports dengine.engine.replica to
       dengine.storage;

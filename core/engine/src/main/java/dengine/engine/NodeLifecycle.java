@@ -1,11 +1,11 @@
 package dengine.engine;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.application.ApplicationCode;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.log.LogReader;
 import dengine.engine.log.LogWriter;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.loop.EventLoop;
 import dengine.engine.loop.GateHost;
 import dengine.engine.loop.MembershipView;

@@ -1,6 +1,6 @@
 package dengine.storage;
 
-import dengine.engine.logging.SafeLogger;
+import dengine.api.log.SafeLogger;
 import dengine.engine.spi.StorageException;
 import dengine.storage.file.DiskErrors;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dengine.storage;
 
-import dengine.engine.logging.SafeLogger;
+import dengine.api.log.SafeLogger;
 import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.MetaStore.Identity;

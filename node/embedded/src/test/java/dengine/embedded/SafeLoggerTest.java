@@ -7,8 +7,6 @@ import dengine.api.log.SafeLogger;
 import dengine.machine.typed.FailureLog;
 import java.io.IOException;
 import java.nio.CharBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.logging.LogRecord;
@@ -35,14 +33,6 @@ final class SafeLoggerTest {
           output.append(new SimpleFormatter().format(line));
           return false;
         });
-  }
-
-  @Test
-  void theEngineHasTheSameLogger() throws IOException {
-    Path api = Path.of("../../sdk/api/src/main/java/dengine/api/log/SafeLogger.java");
-    Path engine = Path.of("../../core/engine/src/main/java/dengine/engine/logging/SafeLogger.java");
-
-    assertThat(engine).hasContent(Files.readString(api).replace("api.log;", "engine.logging;"));
   }
 
   @Test

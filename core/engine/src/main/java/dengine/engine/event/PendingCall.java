@@ -1,8 +1,8 @@
 package dengine.engine.event;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.Completion;
 import dengine.engine.NodeException;
-import dengine.engine.logging.SafeLogger;
 import dengine.raft.Position;
 import dengine.raft.Ticket;
 import java.lang.invoke.MethodHandles;

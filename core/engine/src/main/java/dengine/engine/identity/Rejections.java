@@ -1,7 +1,7 @@
 package dengine.engine.identity;
 
 import dengine.api.lock.BargingLock;
-import dengine.engine.logging.SafeLogger;
+import dengine.api.log.SafeLogger;
 import java.lang.System.Logger;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dengine.engine.log;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.NodeException;
 import dengine.engine.NodeOptions;
 import dengine.engine.Persistence;
@@ -7,7 +8,6 @@ import dengine.engine.event.EventQueue;
 import dengine.engine.file.ErasableLog;
 import dengine.engine.file.WatchedFiles;
 import dengine.engine.latency.StageTimer;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;

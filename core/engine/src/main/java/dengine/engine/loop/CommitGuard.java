@@ -1,6 +1,6 @@
 package dengine.engine.loop;
 
-import dengine.engine.logging.SafeLogger;
+import dengine.api.log.SafeLogger;
 import dengine.engine.replica.CommitRecord;
 import dengine.engine.replica.LogTerms;
 import dengine.engine.replica.PeerReport;

@@ -1,8 +1,8 @@
 package dengine.engine.loop;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.identity.PeerGate;
 import dengine.engine.identity.PeerRecord;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.replica.LogTerms;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.spi.MetaStore;

@@ -1,8 +1,8 @@
 package dengine.engine.loop;
 
 import dengine.api.lock.BargingLock;
+import dengine.api.log.SafeLogger;
 import dengine.engine.event.LeadershipTransfer;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.Placement;
 import dengine.raft.Event;

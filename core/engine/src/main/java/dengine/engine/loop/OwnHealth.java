@@ -1,6 +1,6 @@
 package dengine.engine.loop;
 
-import dengine.engine.logging.SafeLogger;
+import dengine.api.log.SafeLogger;
 import dengine.engine.replica.DigestComparison;
 import dengine.engine.replica.DigestComparison.Result;
 import dengine.engine.replica.DigestComparison.Verdict;

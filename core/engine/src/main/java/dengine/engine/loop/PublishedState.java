@@ -1,8 +1,8 @@
 package dengine.engine.loop;
 
 import dengine.api.lock.GuardedSet;
+import dengine.api.log.SafeLogger;
 import dengine.engine.Watching;
-import dengine.engine.logging.SafeLogger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;

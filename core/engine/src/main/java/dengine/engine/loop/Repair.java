@@ -1,10 +1,10 @@
 package dengine.engine.loop;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.apply.Applier;
 import dengine.engine.apply.StateDiscardedException;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.identity.OwnDisk;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.replica.Health;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;

@@ -1,5 +1,6 @@
 package dengine.engine.loop;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.Configuration;
 import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
@@ -9,7 +10,6 @@ import dengine.engine.application.DivergenceListener;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.identity.OwnDisk;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.replica.Checkpoint;
 import dengine.engine.replica.CommitRecord;
 import dengine.engine.replica.DigestComparison;

@@ -1,11 +1,11 @@
 package dengine.engine.loop;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.FaultTolerance;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.Member;
 import dengine.engine.ReplicaStatus.State;
 import dengine.engine.Watching;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.replica.Health;
 import dengine.engine.spi.Placement;
 import dengine.raft.ClusterVersion;

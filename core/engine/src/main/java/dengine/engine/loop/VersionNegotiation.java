@@ -1,7 +1,7 @@
 package dengine.engine.loop;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.NodeException;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.replica.MemberSchemas;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;

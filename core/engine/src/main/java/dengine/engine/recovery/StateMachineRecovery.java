@@ -1,9 +1,9 @@
 package dengine.engine.recovery;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.Persistence;
 import dengine.engine.apply.SnapshotRestore;
 import dengine.engine.apply.StateDiscardedException;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageException;

@@ -1,7 +1,7 @@
 package dengine.engine.replica;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.file.MetaRecords;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.replica.StateOrigin.Stored;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageEngine;

@@ -1,6 +1,6 @@
 package dengine.engine.snapshot;
 
-import dengine.engine.logging.SafeLogger;
+import dengine.api.log.SafeLogger;
 import dengine.engine.spi.DigestMismatchException;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotParts;

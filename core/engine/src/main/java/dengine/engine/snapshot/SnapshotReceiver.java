@@ -1,7 +1,7 @@
 package dengine.engine.snapshot;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.NodeStatus;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.SnapshotParts;

@@ -1,8 +1,8 @@
 package dengine.engine.snapshot;
 
+import dengine.api.log.SafeLogger;
 import dengine.engine.NodeStatus;
 import dengine.engine.SnapshotOptions;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StorageException;

@@ -1,12 +1,12 @@
 package dengine.engine.snapshot;
 
 import dengine.api.lock.GuardedSet;
+import dengine.api.log.SafeLogger;
 import dengine.engine.NodeException;
 import dengine.engine.SnapshotOptions;
 import dengine.engine.SnapshotPolicy;
 import dengine.engine.apply.Applier;
 import dengine.engine.file.DiscardableSnapshots;
-import dengine.engine.logging.SafeLogger;
 import dengine.engine.memory.MemoryShare;
 import dengine.engine.replica.SnapshotTurn;
 import dengine.engine.snapshot.ThrottledOutputStream.Pace;

@@ -1,8 +1,8 @@
 package dengine.storage.file;
 
 import dengine.api.lock.BargingLock;
+import dengine.api.log.SafeLogger;
 import dengine.engine.file.PortableFiles;
-import dengine.engine.logging.SafeLogger;
 import dengine.storage.Disk;
 import dengine.storage.StorageOptions;
 import java.io.IOException;

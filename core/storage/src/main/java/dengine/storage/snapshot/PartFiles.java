@@ -1,7 +1,7 @@
 package dengine.storage.snapshot;
 
 import dengine.api.lock.BargingLock;
-import dengine.engine.logging.SafeLogger;
+import dengine.api.log.SafeLogger;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.StorageException;
 import dengine.storage.Disk;

@@ -1,6 +1,6 @@
 package dengine.storage.snapshot;
 
-import dengine.engine.logging.SafeLogger;
+import dengine.api.log.SafeLogger;
 import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotStore.Receiving;

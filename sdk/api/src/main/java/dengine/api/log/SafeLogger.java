@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 /// Escapes the control characters in a message before the application's logging framework sees it.
 /// A line break in a key would otherwise start a forged log line. Exceptions are passed on as they
 /// are, because frameworks group errors by their class. Thread-safe.
-///
-/// The API and the engine share no module, so each has this file. A test keeps the two identical.
 @SuppressWarnings("exports") // a module that uses this does not need JSpecify to compile
 public final class SafeLogger implements System.Logger {
 
