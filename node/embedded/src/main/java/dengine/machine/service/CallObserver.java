@@ -2,7 +2,6 @@ package dengine.machine.service;
 
 import dengine.api.service.Query;
 import dengine.engine.latency.Traces;
-import dengine.machine.typed.LogHandoff;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -71,11 +70,11 @@ public final class CallObserver implements Traces {
       String protocol, boolean isQuery, String request, String result, long nanos) {
     Output to = output;
     if (to != null) {
-      Supplier<String> fields =
+      to.log.slowRequest(
           () ->
               "protocol=%s service=%s call=%s request=%s result=%s"
-                  .formatted(protocol, service, isQuery ? "query" : "submit", request, result);
-      LogHandoff.run(this, () -> to.log.slowRequest(fields, nanos));
+                  .formatted(protocol, service, isQuery ? "query" : "submit", request, result),
+          nanos);
     }
   }
 
@@ -83,10 +82,10 @@ public final class CallObserver implements Traces {
   public void slowHandler(Kind kind, String request, long nanos) {
     Output to = output;
     if (to != null) {
-      String fields =
+      to.log.slowHandler(
           "service=%s kind=%s request=%s"
-              .formatted(service, kind.name().toLowerCase(Locale.ROOT), request);
-      LogHandoff.run(this, () -> to.log.slowHandler(fields, nanos));
+              .formatted(service, kind.name().toLowerCase(Locale.ROOT), request),
+          nanos);
     }
   }
 

@@ -4,6 +4,7 @@ import dengine.api.AsyncClient;
 import dengine.api.Client;
 import dengine.api.ClosedException;
 import dengine.api.lock.BargingLock;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -64,7 +65,7 @@ public final class RecipeScope {
   private final Scheduler scheduler;
   private final @Nullable RecipeScope parent;
   private final AtomicLong ids = new AtomicLong();
-  private volatile @Nullable UUID firstId;
+  private final UUID firstId = UUID.randomUUID();
 
   // Guarded by the lock, so that nothing is added after close() has taken its copy.
   private final Set<Resource> resources = new LinkedHashSet<>();
@@ -116,15 +117,15 @@ public final class RecipeScope {
   }
 
   /// Returns an id that is unique among all clients. It counts from a random one, because
-  /// [UUID#randomUUID] enters a monitor that all of the application's threads share.
+  /// [UUID#randomUUID] enters a monitor that all of the application's threads share. It includes
+  /// the time, because processes that are restored from one checkpoint have the same random id.
   public UUID newId() {
-    UUID first = firstId;
-    if (first == null) {
-      first = UUID.randomUUID();
-      firstId = first;
-    }
+    Instant now = Instant.now();
+    long time =
+        Long.reverse(now.getEpochSecond() * 1_000_000_000 + now.getNano()) ^ System.nanoTime();
     return new UUID(
-        first.getMostSignificantBits(), first.getLeastSignificantBits() ^ ids.getAndIncrement());
+        firstId.getMostSignificantBits() ^ time,
+        firstId.getLeastSignificantBits() ^ ids.getAndIncrement());
   }
 
   /// Registers a resource until it is removed.
