@@ -396,6 +396,11 @@ races() {
   testing/stress/run -iters 1 -time 150 -sc false
 }
 
+# Searches the workers and locks for lost wake-ups, with Fray. Ends with 77 except on Linux on x86-64.
+wake-ups() {
+  testing/stress/fray/run
+}
+
 # What the kernel says and does when a disk is in trouble. Ends with 77 where strace or root is missing.
 disk-faults() {
   testing/chaos/run disk-faults --rounds 3 --seed 1
