@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -24,7 +25,7 @@ final class CachedStatus {
 
   /// Concurrent readers each ask the node. If they waited for the first one, a virtual thread
   /// without a carrier would stop them all.
-  private volatile @Nullable Response latest;
+  private final AtomicReference<@Nullable Response> latest = new AtomicReference<>();
 
   CachedStatus() {
     this(System::nanoTime);
@@ -43,9 +44,9 @@ final class CachedStatus {
   ///
   /// @param node asked for a new one if the cached one is older
   NodeStatus of(Supplier<NodeStatus> node) {
-    Response known = latest;
+    Response known = latest.get();
     if (known == null || nanoTime.getAsLong() - known.nanos > STALE_NANOS) {
-      return ask(node);
+      return ask(node, known);
     }
     if (known.failure != null) {
       throw known.failure;
@@ -53,17 +54,19 @@ final class CachedStatus {
     return Objects.requireNonNull(known.status);
   }
 
-  private NodeStatus ask(Supplier<NodeStatus> node) {
+  /// Only the first response replaces the stale one, so a late one cannot undo a newer one.
+  private NodeStatus ask(Supplier<NodeStatus> node, @Nullable Response stale) {
     NodeStatus fresh;
     try {
       fresh = node.get();
     } catch (RuntimeException e) {
       // Cached as well, so that an unresponsive node delays only one meter of a reading.
-      latest = new Response(null, e, nanoTime.getAsLong());
+      latest.compareAndSet(stale, new Response(null, e, nanoTime.getAsLong()));
       throw e;
     }
-    latest = new Response(fresh, null, nanoTime.getAsLong());
-    listeners.forEach(listener -> listener.accept(fresh));
+    if (latest.compareAndSet(stale, new Response(fresh, null, nanoTime.getAsLong()))) {
+      listeners.forEach(listener -> listener.accept(fresh));
+    }
     return fresh;
   }
 }

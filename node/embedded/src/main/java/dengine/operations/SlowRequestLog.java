@@ -7,7 +7,9 @@ import dengine.api.log.SafeLogger;
 import dengine.engine.Node;
 import dengine.engine.latency.WriteStages;
 import dengine.grpc.call.TimedRequest;
+import dengine.grpc.service.CommandSpans;
 import dengine.machine.service.CallObserver;
+import dengine.machine.typed.LogHandoff;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -101,8 +103,7 @@ final class SlowRequestLog implements CallObserver.Log {
     RateLimit limit = handlers.computeIfAbsent(fields, unused -> new RateLimit(HANDLER_WINDOW));
     long skipped = limit.admit(nanoTime.getAsLong());
     if (skipped >= 0) {
-      LOG.log(
-          System.Logger.Level.WARNING,
+      warn(
           String.format(
               Locale.ROOT,
               "event=slow-handler node=%d %s took_ms=%d suppressed=%d",
@@ -141,8 +142,7 @@ final class SlowRequestLog implements CallObserver.Log {
     long fsync = stages.fsync().shareOfLast(nanos).longestNanos();
     long commit = stages.commit().shareOfLast(nanos).longestNanos();
     long apply = stages.apply().shareOfLast(nanos).totalNanos();
-    LOG.log(
-        System.Logger.Level.WARNING,
+    warn(
         String.format(
             Locale.ROOT,
             "event=slow-request node=%d leader=%d %s took_ms=%d fsync_ms=%d"
@@ -155,5 +155,9 @@ final class SlowRequestLog implements CallObserver.Log {
             NANOSECONDS.toMillis(commit),
             NANOSECONDS.toMillis(apply),
             skipped));
+  }
+
+  private static void warn(String line) {
+    LogHandoff.run(CommandSpans.INSTANCE, () -> LOG.log(System.Logger.Level.WARNING, line));
   }
 }

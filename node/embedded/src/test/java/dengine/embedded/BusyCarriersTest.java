@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dengine.api.WatchEvent;
 import dengine.api.lock.BargingLock;
 import dengine.api.spi.BufferedWatch;
+import dengine.engine.spi.Execution;
 import dengine.machine.Codec;
 import dengine.machine.SimpleStateMachine;
+import dengine.machine.typed.LogHandoff;
 import dengine.machine.typed.TypedAdapter;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -143,6 +145,20 @@ final class BusyCarriersTest {
     gate.complete(null);
 
     assertThat(exporter).succeedsWithin(PATIENCE);
+  }
+
+  @Test
+  void blockedAppenderLeavesTheTaskThreadsFree() throws InterruptedException {
+    Thread.startVirtualThread(
+            () -> {
+              for (int line = 0; line < CARRIERS + 100; line++) {
+                LogHandoff.run(null, gate::join);
+              }
+            })
+        .join();
+
+    assertThat(CompletableFuture.runAsync(() -> {}, Execution.THREADS::execute))
+        .succeedsWithin(PATIENCE);
   }
 
   private static void pass(BargingLock lock) {

@@ -29,8 +29,7 @@ final class AutoRegistration
   private final ReportedAvailability availability;
 
   // Null unless this is running. Guarded by the lock, so that concurrent events and checks leave
-  // the
-  // latest condition.
+  // the latest condition.
   private @Nullable HealthMonitor monitor;
   private @Nullable BackgroundTasks timer;
 

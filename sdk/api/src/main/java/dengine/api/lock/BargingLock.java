@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Only platform threads join the lock's queue. Virtual threads wait beside it, and each release
 /// wakes all of them, so nobody is behind a thread that cannot run. A virtual thread that already
-/// holds a lock spins instead, which keeps it on its carrier.
+/// holds a lock spins instead, for up to a second, which keeps it on its carrier.
 public final class BargingLock {
   /// Ends the spinning if the holder has parked after all, and needs the spinner's carrier.
   private static final long MAX_SPIN_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -59,13 +59,14 @@ public final class BargingLock {
 
   /// Releases the lock, which the current thread must hold.
   public void unlock() {
-    if (holder != null) {
+    int depth = lock.getHoldCount();
+    if (depth > 0 && holder != null) {
       holder.count--;
-      if (lock.getHoldCount() == 1) {
-        holder = null;
-      }
+      holder = depth == 1 ? null : holder;
     }
     lock.unlock();
-    waiters.wakeAll();
+    if (depth == 1) {
+      waiters.wakeAll();
+    }
   }
 }

@@ -70,7 +70,6 @@ final class EventBuffer {
       }
       waiting.add(event);
       bytes += size;
-
     } finally {
       lock.unlock();
     }
