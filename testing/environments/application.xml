@@ -57,7 +57,7 @@
         <dependency>
           <groupId>org.jspecify</groupId>
           <artifactId>jspecify</artifactId>
-          <version>${jspecify.version}</version>
+          <version>${our.jspecify.version}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -78,7 +78,7 @@
         <dependency>
           <groupId>io.micrometer</groupId>
           <artifactId>micrometer-registry-prometheus</artifactId>
-          <version>${micrometer.version}</version>
+          <version>${our.micrometer.version}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -99,12 +99,12 @@
         <dependency>
           <groupId>org.springframework.cloud</groupId>
           <artifactId>spring-cloud-commons</artifactId>
-          <version>${spring.cloud.version}</version>
+          <version>${our.spring.cloud.version}</version>
         </dependency>
         <dependency>
           <groupId>org.slf4j</groupId>
           <artifactId>slf4j-jdk-platform-logging</artifactId>
-          <version>${slf4j.version}</version>
+          <version>${our.slf4j.version}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -115,7 +115,7 @@
           <dependency>
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-dependencies</artifactId>
-            <version>${spring.boot.version}</version>
+            <version>${our.spring.boot.version}</version>
             <scope>import</scope>
             <type>pom</type>
           </dependency>
@@ -126,7 +126,7 @@
           <plugin>
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-maven-plugin</artifactId>
-            <version>${spring.boot.version}</version>
+            <version>${our.spring.boot.version}</version>
             <configuration>
               <mainClass>support.Runner</mainClass>
             </configuration>

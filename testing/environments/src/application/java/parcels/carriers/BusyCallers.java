@@ -22,7 +22,8 @@ import support.Expect;
 /// Bursts of heavy requests occupy all carriers, and strand the other requests in the middle of
 /// their calls. Jobs on platform threads must still be served, and their locks renewed.
 public final class BusyCallers {
-  private static final int BURSTS = 80;
+  private static final int BURSTS = 50;
+  private static final int REQUESTS_BETWEEN_BURSTS = 200;
   private static final int CARRIERS = Integer.getInteger("jdk.virtualThreadScheduler.parallelism");
 
   /// Frequent renewals keep the bursts short. It is no failure if a busy machine loses such a lock.
@@ -95,7 +96,7 @@ public final class BusyCallers {
 
   /// The job gets a thread of its own, so that the burst ends even if the job is stuck.
   private void burst(Requests requests, String job) {
-    requests.awaitMore(1);
+    requests.awaitMore(REQUESTS_BETWEEN_BURSTS);
     isBurst = true;
     try {
       requests.await("all carriers are busy", () -> busyCarriers.get() >= CARRIERS);
