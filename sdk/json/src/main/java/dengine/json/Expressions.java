@@ -29,7 +29,8 @@ record Expressions(Class<?> type, boolean callsMethods) {
   /// The methods whose result differs between nodes, although two calls in a row may agree.
   private static final Pattern LOCAL =
       Pattern.compile(
-          "java/lang/(System|Runtime|Thread)\\.(?!arraycopy|getLogger).*|.*(Random|Clock).*|.*\\.(now|random)");
+          "java/lang/(System|Runtime|Thread)\\.(?!arraycopy|getLogger).*"
+              + "|.*(Random|Clock).*|.*\\.(now|random)");
 
   /// The methods that leave a shared collection unchanged.
   private static final Pattern READERS = Pattern.compile("get\\w*|size|keySet|values|stream|clone");

@@ -27,6 +27,8 @@ final class OpenApiRetentionTest {
   }
 
   private static String documentOf(Service<?, ?> service) {
-    return new OpenApi(new ServiceTypes<>(service), NumberStyle.NUMBER).document().toString();
+    return new OpenApi(new ServiceTypes<>(service), NumberStyle.NUMBER, false)
+        .document()
+        .toString();
   }
 }

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A set in insertion order that virtual threads may change. The JDK's concurrent sets and blocking
 /// queues use monitors or plain locks for that. Iteration sees a snapshot. Thread-safe.
+@SuppressWarnings("exports") // a module that uses this does not need JSpecify to compile
 public final class GuardedSet<T> implements Iterable<T> {
   private final int capacity;
   private final BargingLock lock = new BargingLock();
