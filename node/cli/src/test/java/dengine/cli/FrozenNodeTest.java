@@ -93,7 +93,7 @@ final class FrozenNodeTest {
     Files.writeString(directory.resolve("keys"), "{\"key\":\"k\",\"value\":\"v\"}\n");
     Files.writeString(directory.resolve("rows"), "{\"table\":\"orders\",\"key\":1,\"value\":2}\n");
     var context = new CommandContext(System.in, System.out, System.err, Map.of(), new Shell());
-    try (var frozen = new ServerSocket(0, 4096, InetAddress.getByName("127.0.0.1"))) {
+    try (var frozen = new ServerSocket(0, 4096, InetAddress.ofLiteral("127.0.0.1"))) {
       Map<String, CompletableFuture<String>> results = new TreeMap<>();
 
       withTimeout(Cli.parser(context, Root.COMMANDS))

@@ -146,6 +146,7 @@ record Museum(
     return new Place(number < 3 ? "west" : "east", number);
   }
 
+  @SuppressWarnings("EnumOrdinal") // any constant will do
   private String acquire(Acquire acquire, Context<Notice> context) {
     int number = acquire.number;
     exhibits.put(
