@@ -28,7 +28,9 @@ record Combination(String name, String group, Kind kind, Environment environment
           programs("module-path-21", "gate", new Environment(MODULE_PATH, 21, VIRTUAL, 1)),
           programs("spring-boot-21", "gate", new Environment(SPRING_BOOT, 21, VIRTUAL, 2)),
           programs("module-path-25", "release", new Environment(MODULE_PATH, 25, VIRTUAL, 2)),
-          programs("spring-boot-25", "release", new Environment(SPRING_BOOT, 25, VIRTUAL, 1)),
+          // On Java 25, a virtual thread can lose its carrier inside a monitor of Spring Boot's
+          // class loader, while those that load classes wait for that monitor and pin theirs.
+          programs("spring-boot-25", "release", new Environment(SPRING_BOOT, 25, PLATFORM, 1)),
           new Combination(
               "agent", "release", Kind.TELEMETRY, new Environment(CLASS_PATH, 21, PLATFORM, 2)),
           new Combination("python", "release", Kind.PYTHON, ORDINARY),
