@@ -58,14 +58,14 @@ record Expressions(Class<?> type, boolean callsMethods) {
   private static final int NEWARRAY = 0xbc;
   private static final int CHECKCAST = 0xc0;
 
-  /// Whether the code asks the standard library for the time, chance or the environment.
+  /// Whether the code calls a method that reads the clock, chance or the environment.
   static boolean differsBetweenNodes(List<Instruction> code) {
     return code.stream()
         .anyMatch(
             it ->
                 it.operand() instanceof Member member
                     && member.descriptor().startsWith("(")
-                    && member.owner().matches("(java|kotlinx?)/.*")
+                    && (!member.name().equals("<init>") || member.owner().startsWith("java/"))
                     && LOCAL.matcher(member.owner() + "." + member.name()).matches());
   }
 

@@ -57,15 +57,19 @@ final class ParameterFields {
     return assigned.contains(field);
   }
 
-  /// The fields that a constructor computes from this parameter, the simplest first.
+  /// The fields that a constructor computes from this parameter, the simplest first. Those that
+  /// depend on other parameters too count only if it has no field of its own.
   List<Integer> direct(MethodType constructor, int parameter) {
     int slot = 1;
     for (Class<?> before : constructor.parameterList().subList(0, parameter)) {
       slot += before == long.class || before == double.class ? 2 : 1;
     }
     int loaded = slot;
-    return assignments(constructor).stream()
-        .filter(it -> it.slots.contains(loaded))
+    List<Assignment> uses =
+        assignments(constructor).stream().filter(it -> it.slots.contains(loaded)).toList();
+    boolean hasOwnField = uses.stream().anyMatch(it -> it.slots.size() == 1);
+    return uses.stream()
+        .filter(it -> !hasOwnField || it.slots.size() == 1)
         .sorted(Comparator.comparingInt(Assignment::length))
         .map(Assignment::field)
         .toList();

@@ -159,7 +159,21 @@ final class AddedFieldsTest {
     }
   }
 
+  static final class Order {
+    final int price;
+    final int charged;
+
+    final int cap;
+
+    Order(int price, int cap) {
+      this.price = price;
+      this.charged = Math.min(price, cap);
+      this.cap = cap;
+    }
+  }
+
   static final class State {
+    final List<Order> orders = new ArrayList<>();
     final List<Range> ranges = new ArrayList<>();
     final List<Pass> passes = new ArrayList<>();
     final List<Wallet> wallets = new ArrayList<>();
@@ -271,5 +285,11 @@ final class AddedFieldsTest {
   void aFieldOfTwoParametersAndAClassNamedLikeAClockAreNoObstacle() throws IOException {
     assertThat(read("{'ranges':[{'low':2,'high':9}]}").ranges.get(0).width).isEqualTo(7);
     assertThat(reported).isEmpty();
+  }
+
+  @Test
+  void aNewParameterDoesNotGetAValueThatOnlyDependsOnIt() throws IOException {
+    assertThat(read("{'orders':[{'price':9,'charged':9}]}").orders.get(0).cap).isZero();
+    assertThat(reported).containsExactly("Order.cap");
   }
 }
