@@ -88,9 +88,9 @@ public final class RecipeScope {
 
   /// Creates a scope with its own threads, which is closed with this one at the latest.
   public RecipeScope newChild(BooleanSupplier isClientThread) {
+    RecipeScope child = new RecipeScope(new PlatformScheduler(isClientThread), this);
     lock.lock();
     try {
-      RecipeScope child = new RecipeScope(new PlatformScheduler(isClientThread), this);
       if (closed) {
         child.close();
       } else {
