@@ -1,5 +1,6 @@
 package parcels;
 
+import com.google.gson.JsonSyntaxException;
 import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
@@ -26,6 +27,9 @@ public record Depot(Table<Long, Parcel> waiting, Table<Long, Parcel> delivered, 
 
   /// Always fails with a [ScannerException].
   public record ScanLabel(String label) implements Command<Void> {}
+
+  /// Always fails with the exception of a library, which the service declares.
+  public record Insure() implements Command<Void> {}
 
   public record Find(long id) implements Query<Optional<Parcel>> {}
 
@@ -67,6 +71,12 @@ public record Depot(Table<Long, Parcel> waiting, Table<Long, Parcel> delivered, 
               (depot, scan, context) -> {
                 throw new ScannerException(scan.label);
               })
+          .action(
+              Insure.class,
+              (depot, insure, context) -> {
+                throw new JsonSyntaxException("no tariff");
+              })
+          .exception(JsonSyntaxException.class)
           .timer(Arrival.class, Depot::deliver)
           .query(Find.class, (depot, find) -> depot.waiting.get(find.id))
           .query(Waiting.class, (depot, query) -> depot.waiting.size())

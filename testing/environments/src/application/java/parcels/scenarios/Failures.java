@@ -29,6 +29,7 @@ public final class Failures {
       for (EmbeddedEngine node : nodes.all()) {
         expectRejections(node.service(Depot.SERVICE));
         expectOwnException(node.service(Depot.SERVICE));
+        expectDeclaredException(node.service(Depot.SERVICE));
       }
       expectRejections(remote);
       Expect.failure(ServiceFailedException.class, () -> remote.submit(new ScanLabel("torn")));
@@ -59,5 +60,12 @@ public final class Failures {
     Expect.equal(
         String.valueOf(own.getCause()),
         "java.lang.IllegalArgumentException: a bar is missing\nin line 1");
+  }
+
+  private static void expectDeclaredException(ServiceClient<Tracking> depot) {
+    var failure =
+        Expect.failure(ServiceFailedException.class, () -> depot.submit(new Depot.Insure()));
+    Expect.equal(
+        String.valueOf(failure.getCause()), "com.google.gson.JsonSyntaxException: no tariff");
   }
 }

@@ -13,17 +13,19 @@ import java.util.stream.Stream;
 final class Build {
   private static final String RUNNER = "support.Runner";
   private static final String ALL_LIBRARIES = "embedded,server,class-path";
+  private static final String READS_TEST_KIT = "--add-reads=parcels=ALL-UNNAMED";
 
   /// It opens its packages only to Gson, as the manual says.
   private static final String DESCRIPTOR =
       """
       module parcels {
+        requires com.google.gson;
         requires dengine.client;
         requires dengine.embedded;
         requires dengine.rocksdb;
         requires java.net.http;
         requires kotlin.stdlib;
-        requires org.jspecify;
+        requires static org.jspecify;
         requires static dengine.server;
       OPENS}
       """;
@@ -70,6 +72,9 @@ final class Build {
           List.of(
               "-p",
               modulePath(environment, directory.resolve("module")),
+              "-cp",
+              testKit(),
+              READS_TEST_KIT,
               "-m",
               "parcels/" + RUNNER);
       case SPRING_BOOT -> List.of("-jar", maven.springBootJar(classes, ALL_LIBRARIES).toString());
@@ -78,6 +83,14 @@ final class Build {
 
   private String classPath() throws IOException {
     return classes + File.pathSeparator + maven.resolve(ALL_LIBRARIES);
+  }
+
+  /// The manual keeps it on the class path, also beside a module.
+  private String testKit() throws IOException {
+    return Stream.of(maven.resolve(ALL_LIBRARIES).split(File.pathSeparator))
+        .filter(jar -> jar.contains("dengine-testkit"))
+        .findFirst()
+        .orElseThrow();
   }
 
   /// Compiles again, because a module sees only the packages that ours export.
@@ -93,7 +106,15 @@ final class Build {
     Path descriptor =
         Files.writeString(module.resolve("module-info.java"), DESCRIPTOR.replace("OPENS", opens));
     String withServer = maven.resolve("embedded,server");
-    javac(programs, module, "-p", withServer, descriptor.toString());
+    javac(
+        programs,
+        module,
+        "-p",
+        withServer,
+        "-cp",
+        testKit(),
+        READS_TEST_KIT,
+        descriptor.toString());
     return module
         + File.pathSeparator
         + (environment.java() < 25 ? maven.resolve("embedded,metrics") : withServer);

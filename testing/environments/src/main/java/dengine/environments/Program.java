@@ -66,8 +66,6 @@ record Program(String name, Path source, String text) {
     if (environment.java() < 25
         && (text.contains("StandaloneEngine") || text.contains("Servers.start("))) {
       return Optional.of("the standalone server needs Java 25");
-    } else if (isModule && text.contains("import dengine.testkit.")) {
-      return Optional.of("the test kit needs the class path");
     } else if (isModule && text.contains("import org.springframework.")) {
       return Optional.of("Spring needs more than the `opens` that the manual names");
     }
