@@ -85,12 +85,11 @@ final class Build {
     return classes + File.pathSeparator + maven.resolve(ALL_LIBRARIES);
   }
 
-  /// The manual keeps it on the class path, also beside a module.
+  /// The test kit and its own dependency stay on the class path, also beside a module.
   private String testKit() throws IOException {
     return Stream.of(maven.resolve(ALL_LIBRARIES).split(File.pathSeparator))
-        .filter(jar -> jar.contains("dengine-testkit"))
-        .findFirst()
-        .orElseThrow();
+        .filter(jar -> jar.contains("dengine-testkit") || jar.contains("dengine-etcd"))
+        .collect(Collectors.joining(File.pathSeparator));
   }
 
   /// Compiles again, because a module sees only the packages that ours export.
