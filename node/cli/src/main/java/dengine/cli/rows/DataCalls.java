@@ -248,7 +248,14 @@ public final class DataCalls implements AutoCloseable {
                 + " and monitoring.data_tools");
       }
       boolean sent = !(failed.getStatus().getCause() instanceof ConnectException);
-      throw WireErrors.toException(failed, sent && kind != Kind.DRY_RUN);
+      Status status = failed.getStatus();
+      StatusRuntimeException explained =
+          status.getCode() == Status.Code.DEADLINE_EXCEEDED
+              ? status
+                  .withDescription("(the node has not responded within --timeout)")
+                  .asRuntimeException(failed.getTrailers())
+              : failed;
+      throw WireErrors.toException(explained, sent && kind != Kind.DRY_RUN);
     }
   }
 

@@ -105,7 +105,11 @@ final class ExceptionFields {
                   values.put(name, encode(field, value));
                 }
               } catch (IOException | IllegalAccessException | RuntimeException unsupported) {
-                lost.accept("the field " + name);
+                boolean isClosed = unsupported instanceof IllegalAccessException;
+                lost.accept(
+                    "the field "
+                        + name
+                        + (isClosed ? " unless its package is open to com.google.gson" : ""));
               }
             });
     return values;
