@@ -37,9 +37,9 @@ import dengine.operations.console.StoreAccess;
 import dengine.operations.tools.StoreInspector;
 import dengine.server.config.ServerConfig;
 import dengine.storage.StorageOptions;
-import dengine.tables.SchemaGuard;
 import dengine.tables.TableService;
 import dengine.tables.TableServices;
+import dengine.tables.tools.StoredServices;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,6 +75,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
   private final StoreService service;
   private final EmbeddedClient client;
   private final TableServices tables;
+  private final StoredServices tools;
   private final StoreInspector storedServices;
   private final List<ReplicatedService> remoteCallers;
 
@@ -108,6 +109,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
     ReleaseMarker.writeWhenNeeded(node, store);
     HistoryRetention.start(node, store.history());
     this.tables = services.start(host, store, new NodeReads(node, errors));
+    this.tools = services.stored();
     this.storedServices = services.inspector(host, service);
     this.remoteCallers = services.remoteCallers(host, tables, storedServices);
   }
@@ -141,6 +143,10 @@ public final class EmbeddedEngine extends EmbeddedNode {
 
   TableServices tables() {
     return tables;
+  }
+
+  StoredServices tools() {
+    return tools;
   }
 
   @Override
@@ -474,7 +480,7 @@ public final class EmbeddedEngine extends EmbeddedNode {
     private EmbeddedEngine startNode() {
       EmbeddedEngine started = setup.start(new StoreKind(setup, store, services));
       try {
-        SchemaGuard.awaitChecks(started.tables.all(), started.node());
+        services.awaitChecks(started.node());
         ports.forEach(port -> started.host().operations().closeBeforeNode(port.apply(started)));
         return started;
       } catch (RuntimeException failure) {

@@ -229,7 +229,7 @@ final class NodeSetup {
             started.remoteCallers(),
             started.serviceEndpoints(),
             started instanceof EmbeddedEngine engine
-                ? Optional.of(engine.tables())
+                ? Optional.of(engine.tools().data())
                 : Optional.empty(),
             Optional.ofNullable(port).map(NodePort::grpc),
             ServerSettings.serviceOptions(running),

@@ -8,6 +8,7 @@ import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceSummary;
 import dengine.tables.TableService;
 import dengine.tables.index.IndexSize;
+import dengine.tables.tools.IndexTools;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -23,13 +24,12 @@ final class ServiceMeters {
     engine.counter(
         "dengine.store.rows.edited",
         "rows that operators have put or deleted through this node",
-        running -> running.tables().data().changedRows().sum());
+        running -> running.tools().data().changedRows().sum());
     for (int i = 0; i < services.size(); i++) {
       int index = i;
+      String name = services.get(i).types().name();
       Meters<TableService<?, ?>> service =
-          engine
-              .tagged("service", services.get(i).types().name())
-              .of(running -> running.tables().all().get(index));
+          engine.tagged("service", name).of(running -> running.tables().all().get(index));
       bind(service.of(running -> running), services.get(i).monitor());
       service.gauge(
           "dengine.service.timers.failed",
@@ -43,20 +43,22 @@ final class ServiceMeters {
           "dengine.service.paused",
           "1 while the timers and consumers are paused, otherwise 0",
           running -> running.monitor().summary().isPaused() ? 1 : 0);
-      bindIndexes(service);
+      bindIndexes(
+          service,
+          engine.tagged("service", name).of(running -> running.tools().named(name).indexes()));
     }
   }
 
-  private static void bindIndexes(Meters<TableService<?, ?>> service) {
-    service.gauge(
+  private static void bindIndexes(Meters<TableService<?, ?>> service, Meters<IndexTools> stored) {
+    stored.gauge(
         "dengine.service.indexes.entries",
         "entries of all stored indexes",
-        running -> running.indexTools().total(IndexSize::entries));
-    service.gauge(
+        indexes -> indexes.total(IndexSize::entries));
+    stored.gauge(
         "dengine.service.indexes.size",
         Meters.BYTES,
         "approximate size of all stored indexes",
-        running -> running.indexTools().total(IndexSize::bytes));
+        indexes -> indexes.total(IndexSize::bytes));
     service.gauge(
         "dengine.service.indexes.unready",
         "indexes that this node's release declares, but cannot use",

@@ -15,11 +15,12 @@ import dengine.kv.rows.RowView;
 import dengine.machine.Service;
 import dengine.operations.edit.RowEditor;
 import dengine.operations.tools.StoreInspector;
-import dengine.tables.Reads;
-import dengine.tables.SchemaGuard;
-import dengine.tables.StoredServices;
+import dengine.tables.HostNode;
 import dengine.tables.TableServices;
+import dengine.tables.query.Reads;
+import dengine.tables.release.SchemaGuard;
 import dengine.tables.runner.Definition;
+import dengine.tables.tools.StoredServices;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,6 +59,11 @@ final class TableSetup {
     schemas = new SchemaGuard(definitions, directory);
   }
 
+  /// See [SchemaGuard#awaitChecks].
+  void awaitChecks(Node node) {
+    SchemaGuard.awaitChecks(definitions, node);
+  }
+
   void requireSupport(KeyValueStore store) {
     if (!definitions.isEmpty() && store.newestVersion() < RowSpace.VERSION) {
       throw new IllegalArgumentException(
@@ -69,7 +75,7 @@ final class TableSetup {
   TableServices start(NodeHost host, GuardedStore store, NodeReads reads) {
     Node node = host.node();
     var parts =
-        new TableServices.Setup(
+        new HostNode(
             node,
             store,
             viewsOf(reads),
@@ -80,7 +86,7 @@ final class TableSetup {
             RowEditor::new,
             tuning);
     var services = new TableServices(definitions, Objects.requireNonNull(schemas), parts);
-    stored = new StoredServices(parts, services.all());
+    stored = new StoredServices(services);
     services.start(store);
     host.operations().closeBeforeNode(services::drain);
     return services;
@@ -110,8 +116,12 @@ final class TableSetup {
   }
 
   /// Only after [#start].
+  StoredServices stored() {
+    return Objects.requireNonNull(stored);
+  }
+
   StoreInspector inspector(NodeHost host, RequestService requests) {
-    return new StoreInspector(Objects.requireNonNull(stored), requests, host.cluster()::leader);
+    return new StoreInspector(stored(), requests, host.cluster()::leader);
   }
 
   List<ReplicatedService> remoteCallers(

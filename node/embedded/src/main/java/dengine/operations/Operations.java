@@ -40,7 +40,7 @@ import dengine.proto.v1.StatusResponse;
 import dengine.server.config.ClusterMember;
 import dengine.server.config.HostPort;
 import dengine.server.config.ServerConfig;
-import dengine.tables.TableServices;
+import dengine.tables.tools.DataTools;
 import dengine.tls.NodeCertificates;
 import dengine.tls.NodeTls;
 import java.io.UncheckedIOException;
@@ -80,7 +80,7 @@ public final class Operations {
       Optional<StoreInspector> stored,
       List<ReplicatedService> services,
       List<ServiceEndpoint<?, ?>> serviceEndpoints,
-      Optional<TableServices> tables,
+      Optional<DataTools> tables,
       Optional<GrpcTransport> port,
       ServiceOptions options,
       List<ClusterMember> configuredMembers,
@@ -257,14 +257,14 @@ public final class Operations {
   }
 
   private void serveDataTools(Subject running, GrpcTransport port) {
-    var editor = new NodeDataEditor(running.tables().map(TableServices::data));
+    var editor = new NodeDataEditor(running.tables());
     CallerAware users = running.keys().map(StoreAccess::users).orElse(null);
     DataToolRpcs.serve(port, settings.dataTools() ? editor : null, users, running.options());
     var eraser =
         new NodeEraser(
             running.node(),
             running.keys().map(StoreAccess::store),
-            patience -> running.tables().orElseThrow().data().purge(patience),
+            patience -> running.tables().orElseThrow().purge(patience),
             () -> running.stored().map(ServiceLeftovers::describe).orElse(List.of()),
             () -> OutsideCopies.of(settings));
     ErasureRpcs.serve(port, settings.dataTools() ? eraser : null, users);

@@ -15,9 +15,9 @@ import dengine.machine.service.Outcome;
 import dengine.machine.session.Submitter;
 import dengine.machine.session.Ticket;
 import dengine.raft.RoleChange;
-import dengine.tables.runner.Payload;
 import dengine.tables.runner.Reply;
 import dengine.tables.runner.Request;
+import dengine.tables.runner.RequestKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -131,7 +131,7 @@ final class CommandSender {
       }
       long oldest = ownNumbers.isEmpty() ? lastNumber + 1 : ownNumbers.getFirst();
       // An intervention may be what ends the overload.
-      int extra = Payload.isIntervention(payload) ? MAX_INTERVENTIONS : 0;
+      int extra = RequestKind.of(payload).isIntervention() ? MAX_INTERVENTIONS : 0;
       if (Math.max(pending.size(), lastNumber - oldest) >= Submitter.MAX_PENDING + extra
           || (extra == 0 && bytes > 0 && bytes + payload.length > maxBytes)) {
         throw new RateLimitedException(

@@ -10,6 +10,8 @@ import dengine.kv.rows.RowSpace;
 import dengine.machine.service.Outcome;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.index.IndexSpec;
+import dengine.tables.query.Queries;
+import dengine.tables.release.ServiceFeatures;
 import dengine.tables.runner.Payload;
 import dengine.tables.runner.RunnerParts;
 import dengine.tables.state.CallRows;

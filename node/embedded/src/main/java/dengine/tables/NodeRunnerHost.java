@@ -7,6 +7,7 @@ import dengine.engine.spi.Capacity;
 import dengine.kv.KeyValueStore;
 import dengine.kv.rows.RowSpace;
 import dengine.kv.rows.RowView;
+import dengine.tables.release.ServiceFeatures;
 import dengine.tables.runner.RunnerHost;
 import java.time.Duration;
 import java.util.Map;

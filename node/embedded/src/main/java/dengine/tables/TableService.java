@@ -24,6 +24,7 @@ import dengine.machine.service.ServiceWorker;
 import dengine.machine.service.TimedCall;
 import dengine.machine.session.Ticket;
 import dengine.tables.guard.Watchdog;
+import dengine.tables.query.Queries;
 import dengine.tables.runner.Definition;
 import dengine.tables.runner.FeedRows;
 import dengine.tables.runner.Header;
@@ -71,7 +72,7 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   private final ServiceWorker worker;
   private final int maxCommandBytes;
   private final Node node;
-  private final StoredService tools;
+  private final HostNode host;
   /// Whether a subscriber has to be woken once the store has a state again.
   private final AtomicBoolean hasWaitingReaders = new AtomicBoolean();
 
@@ -80,11 +81,11 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   private volatile Added added = new Added(null, null, Set.of());
   private volatile Checked checked = new Checked(null, null, false);
 
-  TableService(RunnerParts<S, E> parts, TableServices.Setup node, long caller, Runnable wake) {
+  TableService(RunnerParts<S, E> parts, HostNode node, long caller, Runnable wake) {
     this.parts = parts;
     this.service = parts.service();
     this.node = node.node();
-    this.tools = new StoredService(service.name(), node, this, parts.indexes());
+    this.host = node;
     this.maxCommandBytes = node.store().limits().maxRequestBytes();
     String thread = "dengine-" + node.node().id() + "-" + service.name();
     this.runner = new Runner<>(thread + "-runner", parts);
@@ -194,9 +195,8 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
     return indexes.keeper().obstacles();
   }
 
-  /// What operators can see and do with the indexes.
-  public IndexTools indexTools() {
-    return tools.indexes();
+  public IndexGate indexGate() {
+    return parts.indexes();
   }
 
   NodeIndexes indexes() {
@@ -321,18 +321,17 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
     return submit(new Payload.OfTimer(id, retries), deadline);
   }
 
-  CompletableFuture<Outcome> submit(Payload payload, Duration deadline) {
+  /// Takes any request to the leader's runner.
+  public CompletableFuture<Outcome> submit(Payload payload, Duration deadline) {
     return failing(() -> sender.submit(payload.encode(), null, deadline));
-  }
-
-  StoredService tools() {
-    return tools;
   }
 
   @Override
   public CompletableFuture<Page<PendingTimer>> timers(
       Page.Request page, boolean onlyFailed, Duration deadline) {
-    return tools.timers(page, onlyFailed, deadline);
+    return host.whenCurrent(
+        () -> CompletableFuture.completedFuture(host.timers(service.name(), page, onlyFailed)),
+        deadline);
   }
 
   private static <T> CompletableFuture<T> failing(Supplier<CompletableFuture<T>> start) {

@@ -5,25 +5,21 @@ import dengine.api.RejectedException;
 import dengine.api.lock.BargingLock;
 import dengine.api.log.SafeLogger;
 import dengine.engine.Node;
-import dengine.engine.application.ServiceRelease;
-import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.StorageException;
 import dengine.kv.access.GuardedStore;
 import dengine.machine.service.Capacities;
 import dengine.machine.service.Outcome;
-import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceTypes;
-import dengine.tables.guard.Watchdog;
+import dengine.tables.release.OwnRelease;
+import dengine.tables.release.SchemaGuard;
 import dengine.tables.runner.Definition;
-import dengine.tables.runner.Editor;
 import dengine.tables.runner.Payload;
 import dengine.tables.runner.Reply;
 import dengine.tables.runner.Request;
+import dengine.tables.runner.RequestKind;
 import dengine.tables.runner.RunnerHost;
-import dengine.tables.runner.RunnerParts;
 import dengine.tables.runner.SpaceAccount;
-import dengine.tables.state.IndexGate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -32,15 +28,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// The services with tables of one node. A node without any has an instance too, so that it can
@@ -62,43 +55,6 @@ public final class TableServices {
     public static final Tuning STANDARD = new Tuning(Capacities.STANDARD, it -> it);
   }
 
-  /// The parts of a running node.
-  ///
-  /// @param deadline of the node's own commands
-  /// @param traits those that follow from the node's settings
-  public record Setup(
-      Node node,
-      GuardedStore store,
-      Reads reads,
-      Execution execution,
-      RandomGenerator random,
-      Duration deadline,
-      Set<ServiceRelease.Trait> traits,
-      Editor.Factory editors,
-      Tuning tuning) {
-
-    <S, E> RunnerParts<S, E> partsOf(Definition<S, E> definition, SpaceAccount space) {
-      return new RunnerParts<>(
-          definition,
-          tuning.host().apply(new NodeRunnerHost(node, store)),
-          new ServiceMonitor(definition.types()),
-          new Watchdog(),
-          execution,
-          node.clock(),
-          tuning.capacities(),
-          space,
-          new IndexGate(definition.state().indexes()),
-          editors);
-    }
-
-    /// Uses the clocks too, because an application may give its random source a fixed seed.
-    long newCaller() {
-      Clock clock = node.clock();
-      long origin = (clock.nanoTime() * 31 + clock.wallMillis()) * 31 + node.incarnation();
-      return new SplittableRandom(origin).nextLong() ^ random.nextLong();
-    }
-  }
-
   private final BargingLock lock = new BargingLock();
   private final Node node;
   private final SchemaGuard schemas;
@@ -106,9 +62,8 @@ public final class TableServices {
   private final Map<String, TableService<?, ?>> services = new LinkedHashMap<>();
   private final Map<String, FeedRepair> feeds = new LinkedHashMap<>();
 
-  private final Setup setup;
+  private final HostNode host;
   private final ToolRunners tools;
-  private final DataTools data;
 
   /// Null as long as the node neither runs nor stores a service.
   private volatile Execution.@Nullable Worker worker;
@@ -119,21 +74,20 @@ public final class TableServices {
   private volatile boolean closed;
 
   /// Creates the services without starting them.
-  public TableServices(List<Definition<?, ?>> definitions, SchemaGuard schemas, Setup setup) {
-    this.node = setup.node();
+  public TableServices(List<Definition<?, ?>> definitions, SchemaGuard schemas, HostNode host) {
+    this.node = host.node();
     this.schemas = schemas;
-    this.release = new OwnRelease(definitions, setup.traits(), node.services()::describeRelease);
-    this.setup = setup;
+    this.release = new OwnRelease(definitions, host.traits(), node.services()::describeRelease);
+    this.host = host;
     SpaceAccount space = new SpaceAccount();
-    this.tools = new ToolRunners(setup, space, this::wakeWorker);
+    this.tools = new ToolRunners(host, space, this::wakeWorker);
     for (Definition<?, ?> definition : definitions) {
       services.put(
           definition.name(),
           new TableService<>(
-              setup.partsOf(definition, space), setup, setup.newCaller(), this::wakeWorker));
+              host.partsOf(definition, space), host, host.newCaller(), this::wakeWorker));
     }
     services.forEach((name, it) -> feeds.put(name, new FeedRepair(node, name, it.monitor())));
-    this.data = new DataTools(setup, this::submitOwn);
   }
 
   /// Starts the services, which end with the node.
@@ -157,7 +111,7 @@ public final class TableServices {
 
   private void startIfRowsAreStored() {
     try {
-      if (worker == null && !data.services().isEmpty()) {
+      if (worker == null && !host.storedServices().isEmpty()) {
         startWorker();
       }
     } catch (StorageException | RejectedException replaced) {
@@ -171,7 +125,7 @@ public final class TableServices {
     try {
       if (worker == null && !closed) {
         var rounds =
-            setup.execution().worker("dengine-" + node.id() + "-tables", node.clock(), this::round);
+            host.execution().worker("dengine-" + node.id() + "-tables", node.clock(), this::round);
         worker = rounds;
         rounds.start();
       }
@@ -187,12 +141,12 @@ public final class TableServices {
     }
   }
 
-  /// What operators can do to the data of any stored service.
-  public DataTools data() {
-    return data;
+  public HostNode host() {
+    return host;
   }
 
-  private CompletableFuture<Outcome> submitOwn(String name, Payload payload, Duration deadline) {
+  /// Takes a request to the leader's runner. The service must be stored, or this would create it.
+  public CompletableFuture<Outcome> submit(String name, Payload payload, Duration deadline) {
     TableService<?, ?> service = services.get(name);
     startWorker();
     return service == null
@@ -272,7 +226,7 @@ public final class TableServices {
       service
           .runner()
           .offer(new Request(submit.ticket(), payload, deadline, replyTo, null, submit.trace()));
-    } else if (node.isLeading() && Payload.isOfOperator(submit.payload())) {
+    } else if (node.isLeading() && !RequestKind.of(submit.payload()).needsApplication()) {
       startWorker();
       tools.offer(name, new Request(submit.ticket(), submit.payload(), deadline, replyTo));
     } else if (node.isLeading()) {
@@ -288,9 +242,7 @@ public final class TableServices {
   /// Release 0.5.0 passes on unsigned bytes without a mark. A command ends with its JSON.
   private byte[] payloadOf(int from, PeerMessage.Submit submit) {
     boolean isUnmarked =
-        NodeRunnerHost.runsFirstRelease(node, from)
-            && !Payload.isOfOperator(submit.payload())
-            && !Payload.isIntervention(submit.payload());
+        NodeRunnerHost.runsFirstRelease(node, from) && RequestKind.of(submit.payload()).isCall();
     return isUnmarked ? ServiceTypes.asUnsigned(submit.payload()) : submit.payload();
   }
 
@@ -329,9 +281,9 @@ public final class TableServices {
   private void survey(long now) {
     try {
       if (!closed && node.hasCaughtUp() && node.hasRegainedState()) {
-        schemas.updateRetired(data::schemaOf);
-        for (String name : node.isLeading() ? data.services() : List.<String>of()) {
-          if (!services.containsKey(name) && data.schemaOf(name).hasUnfinishedDrop()) {
+        schemas.updateRetired(host::schemaOf);
+        for (String name : node.isLeading() ? host.storedServices() : List.<String>of()) {
+          if (!services.containsKey(name) && host.schemaOf(name).hasUnfinishedDrop()) {
             tools.continueDrop(name, now);
           }
         }
@@ -348,7 +300,7 @@ public final class TableServices {
   private boolean checkSchema(TableService<?, ?> service, Runnable then) {
     try {
       if (!closed && node.hasCaughtUp() && node.hasRegainedState()) {
-        schemas.update(service);
+        schemas.update(service.definition(), service::stored);
         then.run();
         return true;
       }

@@ -32,10 +32,10 @@ final class ToolRunners {
     long neededUntil = Long.MIN_VALUE;
 
     Running(String name) {
-      RunnerParts<?, ?> parts = setup.partsOf(Definition.withoutClasses(name), space);
+      RunnerParts<?, ?> parts = host.partsOf(Definition.withoutClasses(name), space);
       watchdog = parts.watchdog();
       runner = new Runner<>("dengine-" + node.id() + "-" + name + "-tools", parts);
-      sender = new CommandSender(name, node, setup.newCaller(), runner::offer, wake);
+      sender = new CommandSender(name, node, host.newCaller(), runner::offer, wake);
       runner.start();
     }
 
@@ -47,7 +47,7 @@ final class ToolRunners {
   }
 
   private final BargingLock lock = new BargingLock();
-  private final TableServices.Setup setup;
+  private final HostNode host;
   private final Node node;
   private final SpaceAccount space;
   private final Runnable wake;
@@ -55,9 +55,9 @@ final class ToolRunners {
   private boolean closed;
 
   /// @param wake causes a call of [#round]
-  ToolRunners(TableServices.Setup setup, SpaceAccount space, Runnable wake) {
-    this.setup = setup;
-    this.node = setup.node();
+  ToolRunners(HostNode host, SpaceAccount space, Runnable wake) {
+    this.host = host;
+    this.node = host.node();
     this.space = space;
     this.wake = wake;
   }

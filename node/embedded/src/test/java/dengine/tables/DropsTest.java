@@ -12,6 +12,7 @@ import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.proto.v1.DropRequest;
 import dengine.proto.v1.DropResponse;
+import dengine.tables.tools.DataTools;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -89,7 +90,7 @@ class DropsTest {
 
       for (int id = 1; id <= 3; id++) {
         EmbeddedEngine node = cluster.node(id);
-        await().atMost(PATIENCE).until(() -> Site.tools(node).services().isEmpty());
+        await().atMost(PATIENCE).until(() -> Site.host(node).storedServices().isEmpty());
         assertThat(Site.stored(node)).map(row -> row.charAt(0)).containsExactly('h', 's');
       }
       var other =
@@ -140,10 +141,14 @@ class DropsTest {
                     .join()
                     .getStoredTable())
             .isEqualTo("b");
-        await().atMost(PATIENCE).until(() -> !tools.schemaOf("site").hasUnfinishedDrop());
+        await()
+            .atMost(PATIENCE)
+            .until(() -> !Site.host(cluster.node(1)).schemaOf("site").hasUnfinishedDrop());
       }
 
-      assertThat(tools.schemaOf("site").elements()).map(it -> it.table()).containsOnly("a");
+      assertThat(Site.host(cluster.node(1)).schemaOf("site").elements())
+          .map(it -> it.table())
+          .containsOnly("a");
     }
   }
 }

@@ -16,6 +16,7 @@ import dengine.engine.ReplicaStatus;
 import dengine.machine.Cell;
 import dengine.machine.Service;
 import dengine.machine.Table;
+import dengine.tables.release.SchemaGuard;
 import dengine.tables.runner.Definition;
 import java.nio.file.Path;
 import java.util.ArrayDeque;

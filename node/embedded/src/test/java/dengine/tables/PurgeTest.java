@@ -13,6 +13,7 @@ import dengine.machine.service.CallOrigin;
 import dengine.machine.session.Ticket;
 import dengine.tables.runner.Payload;
 import dengine.tables.runner.PurgeStep;
+import dengine.tables.tools.DataTools;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -13,6 +13,7 @@ import dengine.proto.v1.ChangeRowsRequest;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.RowChange;
 import dengine.tables.state.Keys;
+import dengine.tables.tools.DataTools;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +69,7 @@ record Site(Table<String, Site.User> users, Table<Long, String> sessions, Cell<L
       Service.transactional("site", Later.class, Registered.class).index(BY_EMAIL);
 
   static DataTools tools(EmbeddedEngine node) {
-    return EngineParts.tables(node).data();
+    return EngineParts.data(node);
   }
 
   static NodeDataEditor editor(EmbeddedEngine node) {
@@ -91,7 +92,7 @@ record Site(Table<String, Site.User> users, Table<Long, String> sessions, Cell<L
   /// Every stored row of the service, with its key.
   static List<String> stored(EmbeddedEngine node) {
     List<String> all = new ArrayList<>();
-    return tools(node)
+    return host(node)
         .stored(
             "site",
             rows -> {
@@ -102,5 +103,9 @@ record Site(Table<String, Site.User> users, Table<Long, String> sessions, Cell<L
                       all.add(new String(Keys.concat(key, value), StandardCharsets.ISO_8859_1)));
               return all;
             });
+  }
+
+  static HostNode host(EmbeddedEngine node) {
+    return EngineParts.tables(node).host();
   }
 }

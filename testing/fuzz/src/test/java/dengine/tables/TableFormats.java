@@ -14,6 +14,7 @@ import dengine.json.UnknownComponents;
 import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.machine.service.ServiceEntry;
+import dengine.tables.release.SchemaFile;
 import dengine.tables.runner.Definition;
 import dengine.tables.runner.Payload;
 import dengine.tables.schema.Compatibility;

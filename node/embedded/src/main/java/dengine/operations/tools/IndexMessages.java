@@ -3,10 +3,10 @@ package dengine.operations.tools;
 import com.google.protobuf.ByteString;
 import dengine.proto.v1.IndexInfo;
 import dengine.proto.v1.VerifiedPage;
-import dengine.tables.IndexTools;
 import dengine.tables.index.IndexSize;
 import dengine.tables.index.StoredIndex;
 import dengine.tables.state.IndexAudit;
+import dengine.tables.tools.IndexTools;
 import java.util.Optional;
 
 /// Converts the results of [IndexTools] to the messages of `service_tools.proto`.

@@ -3,11 +3,11 @@ package dengine.operations.tools;
 import dengine.machine.service.ServiceSummary;
 import dengine.proto.v1.ServiceInfo;
 import dengine.proto.v1.ServiceStatus;
-import dengine.tables.IndexTools;
 import dengine.tables.browse.RangeSizes;
 import dengine.tables.browse.TableBrowser;
 import dengine.tables.runner.Header;
 import dengine.tables.state.Keys;
+import dengine.tables.tools.IndexTools;
 import java.util.List;
 import java.util.function.Predicate;
 

@@ -6,7 +6,7 @@ import dengine.grpc.service.ServiceGateway;
 import dengine.kv.request.RequestService;
 import dengine.proto.v1.ServiceInfo;
 import dengine.proto.v1.StatusResponse;
-import dengine.tables.StoredServices;
+import dengine.tables.tools.StoredServices;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;

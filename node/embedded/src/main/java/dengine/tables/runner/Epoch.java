@@ -4,24 +4,19 @@ import dengine.api.service.CommandRejectedException;
 import dengine.kv.rows.RowBatch;
 import dengine.machine.service.CallContext;
 import dengine.machine.service.Outcome;
-import dengine.machine.service.PendingTimer;
-import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceMonitor;
 import dengine.machine.service.ServiceTypes;
 import dengine.machine.service.StoredOutcome;
 import dengine.machine.service.Timer;
 import dengine.tables.guard.Overrun;
-import dengine.tables.index.IndexRequest;
 import dengine.tables.state.CallIndexes;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexGate;
 import dengine.tables.state.Keys;
 import dengine.tables.state.Layer;
 import dengine.tables.stored.StoredTables;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +52,7 @@ final class Epoch<S, E> {
   final PendingRows rows;
   final SpaceAccount.Share space;
   final BackgroundWork background;
+  final Interventions interventions;
   ClusterClock clock;
 
   private final RunnerParts<S, E> parts;
@@ -118,6 +114,9 @@ final class Epoch<S, E> {
     this.background = new BackgroundWork(rows, indexes, drops, space);
     this.feed = new FeedRows(rows, header, space, EventIds.newOrigin(parts, id));
     this.admission = new Admission(space, header, feed, monitor, rows, keys);
+    this.interventions =
+        new Interventions(
+            parts, rows, header, callers, feed, timers, keys, release, indexes, drops, space);
     monitor.isJammed = feed.exceeds(FeedRows.JAMMED);
   }
 
@@ -150,35 +149,6 @@ final class Epoch<S, E> {
     return release.awaitsDrop() && !drops.hasWork();
   }
 
-  /// Why a request cannot run now; null if it can.
-  Reply.@Nullable Rejected refusalOf(Payload payload) {
-    Reply.Reason reason = release.awaitsDrop() ? Reply.Reason.NOT_READY : Reply.Reason.INVALID;
-    if (drops.coversService() && !(payload instanceof Payload.OfDrop)) {
-      return new Reply.Rejected(reason, "an operator has dropped the service");
-    }
-    return switch (payload) {
-      case Payload.OfIndex(IndexRequest.Build build) when drops.covers(build.spec().table()) ->
-          new Reply.Rejected(Reply.Reason.NOT_READY, "its table is being dropped");
-      case Payload.OfPurge(PurgeStep step)
-          when step.phase() == PurgeStep.Phase.CONSUMERS && feed.consumed() < step.lastEvent() ->
-          new Reply.Rejected(Reply.Reason.NOT_READY, "a consumer is behind");
-      // Rule A13: they would never get the events that they have skipped.
-      case Payload.OfPurge(PurgeStep step)
-          when step.phase() == PurgeStep.Phase.EVENTS && monitor.doubts.awaitsRewind() ->
-          new Reply.Rejected(
-              Reply.Reason.NOT_READY, "its consumers have yet to be moved back after a repair");
-      default ->
-          release.obstacle() != null && usesClasses(payload)
-              ? new Reply.Rejected(reason, "on the leader, " + release.obstacle())
-              : null;
-    };
-  }
-
-  private boolean usesClasses(Payload payload) {
-    return payload instanceof Payload.Call
-        || (payload instanceof Payload.OfRows && service.hasClasses());
-  }
-
   /// What to run for a request that [#respondsWithoutHandler] has left.
   HandlerCall.Source sourceOf(Request request, Payload payload) {
     if (!(payload instanceof Payload.OfRows edit)) {
@@ -199,76 +169,11 @@ final class Epoch<S, E> {
 
   /// Responds to a request that needs no handler, and returns whether it is one.
   boolean respondsWithoutHandler(Request request, Payload payload, long now) {
-    // These may run twice. Recording them would add to what they remove.
-    boolean mayRepeat =
-        payload instanceof Payload.OfPurge
-            || (payload instanceof Payload.OfDrop drop && drop.table().isEmpty());
-    Outcome outcome = mayRepeat ? null : callers.earlierOutcome(request.ticket());
-    if (outcome == null) {
-      outcome = withoutHandler(payload, now);
-      if (outcome == null) {
-        return false;
-      }
-      if (!mayRepeat && !drops.coversService()) {
-        callers.add(request.ticket(), outcome, appliedIndex);
-      }
+    if (payload instanceof Payload.OfDrop) {
+      editor = null;
     }
-    rows.open.calls++;
-    rows.open.responses.add(new Batch.Response(request, outcome));
-    return true;
-  }
-
-  private @Nullable Outcome withoutHandler(Payload payload, long now) {
-    switch (payload) {
-      case Payload.Call call -> {
-        return keys.earlierOutcome(call);
-      }
-      case Payload.OfPause(boolean pauses) -> {
-        boolean changes = header.isPaused != pauses;
-        header.isPaused = pauses;
-        return new Outcome.Encoded(String.valueOf(changes).getBytes(StandardCharsets.UTF_8));
-      }
-      case Payload.OfRows unused -> {
-        return null;
-      }
-      case Payload.OfDrop drop -> {
-        editor = null;
-        return drops.start(drop);
-      }
-      case Payload.OfPurge(PurgeStep step) -> {
-        int maxRows = parts.capacities().stepRows();
-        return new Outcome.Encoded(step.run(callers, keys, feed, id + sequence, maxRows).encode());
-      }
-      case Payload.OfConsumer(ServiceEntry entry) -> feed.apply(entry);
-      case Payload.OfIndex(IndexRequest request) -> {
-        return outcomeOf(indexes.apply(request, space));
-      }
-      case Payload.OfTimer(String timerId, boolean retries) -> {
-        TimerRows.Stored failed = timers.find(timerId);
-        if (failed == null || failed.failures() == 0) {
-          return new Outcome.Rejected(PendingTimer.NOT_FAILED);
-        }
-        var due = new Timer(timerId, false, clock.atLeast(now), failed.timer().json());
-        replaceTimer(timerId, retries ? new TimerRows.Stored(due, failed.failures()) : null);
-      }
-    }
-    return new Outcome.Encoded(new byte[0]);
-  }
-
-  private static Outcome outcomeOf(Optional<String> refusal) {
-    return refusal.<Outcome>map(Outcome.Rejected::new).orElse(new Outcome.Encoded(new byte[0]));
-  }
-
-  private void replaceTimer(String timerId, TimerRows.@Nullable Stored next) {
-    Layer writes = new Layer(rows.layer, false);
-    TimerRows.Changes changes = timers.change(writes);
-    if (next == null) {
-      changes.cancel(timerId);
-    } else {
-      changes.set(next);
-    }
-    writes.writes().forEach(rows::add);
-    changes.commit();
+    var moment = new Interventions.Moment(clock.atLeast(now), id + sequence, appliedIndex);
+    return interventions.respond(request, payload, moment);
   }
 
   /// Puts a timer off without running it, which is no failure.
@@ -277,7 +182,7 @@ final class Epoch<S, E> {
     long due = clock.atMost(now) + 1 + TimeUnit.NANOSECONDS.toMillis(nanos);
     lastPostponed = Math.max(lastPostponed + 1, due);
     var later = new Timer(timer.id(), false, lastPostponed, timer.json());
-    replaceTimer(timer.id(), new TimerRows.Stored(later, stored.failures()));
+    timers.replace(timer.id(), new TimerRows.Stored(later, stored.failures()));
     rows.open.calls++;
   }
 
@@ -493,7 +398,7 @@ final class Epoch<S, E> {
     monitor.failed(call.name());
     parts.report("timer-failed", "request=" + call.name() + " detail=\"it is retried\"", problem);
     TimerRows.Stored retried = timer.retried(clock.atMost(now));
-    replaceTimer(retried.timer().id(), retried);
+    timers.replace(retried.timer().id(), retried);
   }
 
   /// Completes the open batch, and opens the next one.

@@ -16,8 +16,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// What a [Request] asks for. The first byte tells the kinds apart; no JSON begins with any of
-/// them.
+/// What a [Request] asks for. Its first byte shows its [RequestKind].
 public sealed interface Payload {
   /// The length of a stored idempotency key.
   int KEY_BYTES = 16;
@@ -76,21 +75,9 @@ public sealed interface Payload {
   /// `0x16 step`: part of an erasure.
   record OfPurge(PurgeStep step) implements Payload {}
 
-  /// Whether these bytes are those of an operator's request that needs none of the application's
-  /// classes. The kinds from `0x14` on need cluster version 3.7.
-  static boolean isOfOperator(byte[] bytes) {
-    return bytes.length > 0 && bytes[0] >= 0x11 && bytes[0] <= 0x1f && bytes[0] != 0x13;
-  }
-
-  /// Whether these bytes are those of a request that comes before the commands.
-  static boolean isIntervention(byte[] bytes) {
-    return EntryCodec.isAboutConsumer(bytes)
-        || (bytes.length > 0 && bytes[0] >= 0x11 && bytes[0] <= 0x1f && bytes[0] != 0x14);
-  }
-
   /// Whether bytes from [#encode] are those of a command whose key has several hashes.
   static boolean hasSeveralHashes(byte[] bytes) {
-    if (bytes.length < 3 || bytes[0] != 0x10) {
+    if (bytes.length < 3 || RequestKind.of(bytes) != RequestKind.CALL) {
       return false;
     }
     int at = 3 + ByteBuffer.wrap(bytes).getChar(1);
@@ -104,7 +91,7 @@ public sealed interface Payload {
       case Call call ->
           Fields.write(
               out -> {
-                out.writeByte(0x10);
+                out.writeByte(RequestKind.CALL.firstByte);
                 out.writeUTF(call.user);
                 out.writeByte(call.key.length);
                 out.write(call.key);
@@ -112,17 +99,22 @@ public sealed interface Payload {
                 out.write(call.json);
               });
       case OfIndex(IndexRequest request) ->
-          Keys.concat(new byte[] {0x13}, Fields.write(request::write));
-      case OfPause(boolean pauses) -> new byte[] {(byte) (pauses ? 0x1e : 0x1f)};
-      case OfRows rows -> Keys.concat(new byte[] {0x14, flag(rows.isDryRun)}, rows.request);
+          Keys.concat(new byte[] {RequestKind.INDEX.firstByte}, Fields.write(request::write));
+      case OfPause(boolean pauses) ->
+          new byte[] {(pauses ? RequestKind.PAUSE : RequestKind.RESUME).firstByte};
+      case OfRows rows ->
+          Keys.concat(new byte[] {RequestKind.ROWS.firstByte, flag(rows.isDryRun)}, rows.request);
       case OfDrop drop ->
           Keys.concat(
-              new byte[] {0x15, flag(drop.isDryRun), flag(drop.isStoredName)},
+              new byte[] {RequestKind.DROP.firstByte, flag(drop.isDryRun), flag(drop.isStoredName)},
               KeyFormat.utf8(drop.table));
-      case OfPurge(PurgeStep step) -> Keys.concat(new byte[] {0x16}, step.encode());
+      case OfPurge(PurgeStep step) ->
+          Keys.concat(new byte[] {RequestKind.PURGE.firstByte}, step.encode());
       case OfConsumer(ServiceEntry entry) -> EntryCodec.encodeOwn(entry);
       case OfTimer(String id, boolean retries) ->
-          Keys.concat(new byte[] {(byte) (retries ? 0x11 : 0x12)}, KeyFormat.utf8(id));
+          Keys.concat(
+              new byte[] {(retries ? RequestKind.RETRY_TIMER : RequestKind.CANCEL_TIMER).firstByte},
+              KeyFormat.utf8(id));
     };
   }
 
@@ -134,36 +126,41 @@ public sealed interface Payload {
   ///
   /// @throws IOException if the bytes are malformed
   static Payload decode(byte[] bytes) throws IOException {
-    int kind = bytes.length == 0 ? 0 : bytes[0];
-    if (EntryCodec.isAboutConsumer(bytes)) {
-      try {
-        return new OfConsumer(EntryCodec.consumerEntry(bytes));
-      } catch (BufferUnderflowException truncated) {
-        throw new IOException("the position of a consumer is truncated", truncated);
+    RequestKind kind = RequestKind.of(bytes);
+    return switch (kind) {
+      case PLAIN_CALL -> new Call(bytes, "", new byte[0], 0);
+      case CONSUMER -> readConsumer(bytes);
+      case CALL -> readCall(bodyOf(bytes));
+      case RETRY_TIMER, CANCEL_TIMER ->
+          new OfTimer(readText(bodyOf(bytes)), kind == RequestKind.RETRY_TIMER);
+      case INDEX -> new OfIndex(IndexRequest.read(bodyOf(bytes)));
+      case ROWS -> {
+        DataInputStream in = bodyOf(bytes);
+        yield new OfRows(in.readBoolean(), in.readAllBytes());
       }
-    }
-    if (kind == 0x11 || kind == 0x12) {
-      return new OfTimer(
-          new String(bytes, 1, bytes.length - 1, StandardCharsets.UTF_8), kind == 0x11);
-    }
-    if (kind < 0x10 || kind > 0x1f) {
-      return new Call(bytes, "", new byte[0], 0);
-    }
-    try (DataInputStream in =
-        new DataInputStream(new ByteArrayInputStream(bytes, 1, bytes.length))) {
-      return switch (kind) {
-        case 0x10 -> readCall(in);
-        case 0x13 -> new OfIndex(IndexRequest.read(in));
-        case 0x14 -> new OfRows(in.readBoolean(), in.readAllBytes());
-        case 0x15 ->
-            new OfDrop(
-                in.readBoolean(),
-                in.readBoolean(),
-                new String(in.readAllBytes(), StandardCharsets.UTF_8));
-        case 0x16 -> new OfPurge(PurgeStep.decode(in.readAllBytes()));
-        case 0x1e, 0x1f -> new OfPause(kind == 0x1e);
-        default -> throw new IOException("a request has the unknown kind " + kind);
-      };
+      case DROP -> {
+        DataInputStream in = bodyOf(bytes);
+        yield new OfDrop(in.readBoolean(), in.readBoolean(), readText(in));
+      }
+      case PURGE -> new OfPurge(PurgeStep.decode(bodyOf(bytes).readAllBytes()));
+      case PAUSE, RESUME -> new OfPause(kind == RequestKind.PAUSE);
+      case UNKNOWN -> throw new IOException("a request has the unknown kind " + bytes[0]);
+    };
+  }
+
+  private static DataInputStream bodyOf(byte[] bytes) {
+    return new DataInputStream(new ByteArrayInputStream(bytes, 1, bytes.length));
+  }
+
+  private static String readText(DataInputStream in) throws IOException {
+    return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+  }
+
+  private static OfConsumer readConsumer(byte[] bytes) throws IOException {
+    try {
+      return new OfConsumer(EntryCodec.consumerEntry(bytes));
+    } catch (BufferUnderflowException truncated) {
+      throw new IOException("the position of a consumer is truncated", truncated);
     }
   }
 

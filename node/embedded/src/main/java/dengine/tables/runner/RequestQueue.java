@@ -40,7 +40,8 @@ final class RequestQueue {
       if (closed) {
         return Reply.NOT_RUN;
       }
-      if (Payload.isIntervention(request.payload()) && interventions.size() < MAX_INTERVENTIONS) {
+      if (RequestKind.of(request.payload()).isIntervention()
+          && interventions.size() < MAX_INTERVENTIONS) {
         interventions.add(request);
         hasInterventions = true;
         return null;

@@ -370,7 +370,8 @@ public final class Runner<S, E> {
   private void run(Epoch<S, E> running, Request request, long now) {
     Payload payload = payloadOrReject(request);
     if (payload != null) {
-      Reply refusal = now - request.deadline() >= 0 ? Reply.NOT_RUN : running.refusalOf(payload);
+      Reply refusal =
+          now - request.deadline() >= 0 ? Reply.NOT_RUN : running.interventions.refusalOf(payload);
       if (refusal != null) {
         request.replyTo().accept(refusal);
       } else if (!running.respondsWithoutHandler(request, payload, now)) {

@@ -192,4 +192,17 @@ public final class TimerRows {
       header.timerBytes += bytes;
     }
   }
+
+  /// Sets a timer outside of any call, or cancels it if `next` is null.
+  void replace(String timerId, @Nullable Stored next) {
+    Layer writes = new Layer(rows.layer, false);
+    Changes changes = change(writes);
+    if (next == null) {
+      changes.cancel(timerId);
+    } else {
+      changes.set(next);
+    }
+    writes.writes().forEach(rows::add);
+    changes.commit();
+  }
 }

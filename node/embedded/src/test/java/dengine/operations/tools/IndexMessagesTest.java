@@ -3,10 +3,10 @@ package dengine.operations.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.proto.v1.IndexInfo;
-import dengine.tables.IndexTools;
 import dengine.tables.index.IndexSize;
 import dengine.tables.index.IndexSpec;
 import dengine.tables.index.StoredIndex;
+import dengine.tables.tools.IndexTools;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

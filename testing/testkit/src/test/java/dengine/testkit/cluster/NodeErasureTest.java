@@ -187,13 +187,13 @@ final class NodeErasureTest {
       doubts.diverged(node.nodeId(), 0);
       await().until(doubts::awaitsRewind);
 
-      assertThat(tables.data().purge(HANG).join())
+      assertThat(EngineTables.data(node).purge(HANG).join())
           .singleElement()
           .asString()
           .contains("moved back");
 
       doubts.recovered(node.nodeId(), node.node().appliedIndex());
-      await().until(() -> tables.data().purge(HANG).join().isEmpty());
+      await().until(() -> EngineTables.data(node).purge(HANG).join().isEmpty());
     }
   }
 

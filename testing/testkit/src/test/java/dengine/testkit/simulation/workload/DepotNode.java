@@ -3,8 +3,8 @@ package dengine.testkit.simulation.workload;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineTables;
 import dengine.engine.Node;
-import dengine.tables.DataTools;
 import dengine.tables.TableService;
+import dengine.tables.tools.DataTools;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import java.util.Optional;
@@ -22,7 +22,7 @@ record DepotNode(EmbeddedEngine engine, Depot.Release release, TableNodes all)
   }
 
   DataTools tools() {
-    return EngineTables.of(engine).data();
+    return EngineTables.data(engine);
   }
 
   Optional<TableService<?, ?>> service(String name) {

@@ -1,4 +1,4 @@
-package dengine.tables;
+package dengine.tables.release;
 
 import dengine.engine.application.ServiceRelease;
 import dengine.engine.application.ServiceRelease.Trait;
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Describes this node's services to the other members. What would happen if the node led depends
 /// on the stored schemas, so the first description waits for all of them. Owned by the thread of
-/// [TableServices].
-final class OwnRelease {
+/// `TableServices`.
+public final class OwnRelease {
 
   /// The path of one of the types that a table's rows have had.
   private static final Pattern ROW_TYPE = Pattern.compile("([^#]+)#\\d+");
@@ -32,7 +32,8 @@ final class OwnRelease {
   private final Consumer<ServiceRelease> publish;
   private final Map<String, Checked> checked = new HashMap<>();
 
-  OwnRelease(
+  /// Publishes the description at once if there are no services.
+  public OwnRelease(
       List<Definition<?, ?>> services, Set<Trait> configured, Consumer<ServiceRelease> publish) {
     this.features = ServiceFeatures.of(services);
     this.configured = configured;
@@ -41,7 +42,7 @@ final class OwnRelease {
   }
 
   /// Takes a service's stored schema. The node must have caught up.
-  void update(Definition<?, ?> service, byte @Nullable [] schema, Set<Trait> ofIndexes) {
+  public void update(Definition<?, ?> service, byte @Nullable [] schema, Set<Trait> ofIndexes) {
     Checked last = checked.get(service.name());
     if (last == null || !last.ofIndexes.equals(ofIndexes) || !Arrays.equals(last.schema, schema)) {
       checked.put(

@@ -1,4 +1,4 @@
-package dengine.tables;
+package dengine.tables.query;
 
 import dengine.api.ClosedException;
 import dengine.api.ClusterUnavailableException;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Runs the queries of one service on this node, each at one revision of its store. They have a few
 /// threads of their own, so that they delay neither commands nor callbacks. While slow queries hold
 /// those, the other kinds of query get extra threads; [QueryQueue] has the limits. Thread-safe.
-final class Queries {
+public final class Queries {
 
   /// A query that has been running for this long is slow.
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -54,13 +54,13 @@ final class Queries {
   private long nextRepeat = Long.MIN_VALUE;
   private boolean closed;
 
-  Queries(String threadName, RunnerParts<?, ?> parts, Reads reads) {
+  public Queries(String threadName, RunnerParts<?, ?> parts, Reads reads) {
     this.threadName = threadName;
     this.parts = parts;
     this.reads = reads;
   }
 
-  void start() {
+  public void start() {
     lock.lock();
     try {
       for (int i = 0; i < QueryQueue.PARALLELISM; i++) {
@@ -81,7 +81,7 @@ final class Queries {
   /// longer. The future completes on a thread that must not be blocked.
   ///
   /// @param kind shared by the queries that run the same code
-  CompletableFuture<Outcome> run(
+  public CompletableFuture<Outcome> run(
       String name,
       Class<?> kind,
       Function<CallRows, Outcome> function,
@@ -156,7 +156,7 @@ final class Queries {
 
   /// Ends the queries whose deadline has passed while they waited, and adds or ends extra threads.
   /// Called at least once per [Watchdog#TICK_NANOS].
-  void tick(long now) {
+  public void tick(long now) {
     List<QueryCall> overdue;
     List<Lane> surplus;
     List<QueryCall> repeated;
@@ -229,7 +229,7 @@ final class Queries {
   }
 
   /// The watchdog must be closed first.
-  void close() {
+  public void close() {
     List<QueryCall> waiting;
     List<Lane> all;
     lock.lock();

@@ -1,8 +1,11 @@
-package dengine.tables;
+package dengine.tables.tools;
 
 import dengine.api.lock.BargingLock;
 import dengine.engine.Node;
 import dengine.engine.spi.Execution;
+import dengine.tables.HostNode;
+import dengine.tables.TableService;
+import dengine.tables.TableServices;
 import dengine.tables.browse.SizeCache;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,9 +17,10 @@ import org.jspecify.annotations.Nullable;
 /// All services with tables that a node runs or stores. Thread-safe.
 public final class StoredServices {
   private final BargingLock lock = new BargingLock();
-  private final TableServices.Setup setup;
+  private final HostNode host;
   private final Map<String, StoredService> running = new LinkedHashMap<>();
   private final SizeCache sizes;
+  private final DataTools data;
 
   /// Measures large tables. Most nodes never need it, so the first caller starts it, under this
   /// object's lock.
@@ -24,23 +28,32 @@ public final class StoredServices {
 
   private boolean closed;
 
-  public StoredServices(TableServices.Setup setup, List<TableService<?, ?>> services) {
-    this.setup = setup;
-    services.forEach(service -> running.put(service.types().name(), service.tools()));
-    this.sizes = new SizeCache(setup.store()::rows, setup.node().clock()::nanoTime, this::wake);
-    setup.node().beforeTermination(() -> stop().ifPresent(Execution.Worker::close));
+  public StoredServices(TableServices services) {
+    this.host = services.host();
+    this.data = new DataTools(services);
+    for (TableService<?, ?> service : services.all()) {
+      String name = service.types().name();
+      running.put(name, new StoredService(name, host, service));
+    }
+    this.sizes = new SizeCache(host.store()::rows, host.node().clock()::nanoTime, this::wake);
+    host.node().beforeTermination(() -> stop().ifPresent(Execution.Worker::close));
   }
 
   /// Those that this node runs come first. May wait for the disk.
   public List<String> names() {
-    return Stream.concat(running.keySet().stream(), StoredService.namesIn(setup).stream())
+    return Stream.concat(running.keySet().stream(), host.storedServices().stream())
         .distinct()
         .toList();
   }
 
   /// A service that need not exist; its linearizable reads check that.
   public StoredService named(String name) {
-    return running.getOrDefault(name, new StoredService(name, setup, null, null));
+    return running.getOrDefault(name, new StoredService(name, host, null));
+  }
+
+  /// What operators can do to the data of any of them.
+  public DataTools data() {
+    return data;
   }
 
   public SizeCache sizes() {
@@ -53,9 +66,9 @@ public final class StoredServices {
       if (worker != null) {
         worker.wake();
       } else if (!closed) {
-        Node node = setup.node();
+        Node node = host.node();
         worker =
-            setup.execution().worker("dengine-" + node.id() + "-sizes", node.clock(), sizes::round);
+            host.execution().worker("dengine-" + node.id() + "-sizes", node.clock(), sizes::round);
         worker.start();
       }
     } finally {

@@ -1,4 +1,4 @@
-package dengine.tables;
+package dengine.tables.release;
 
 import dengine.engine.application.ServiceRelease;
 import dengine.json.SchemaPaths;
@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
 /// Lists the features of a service for a [ServiceRelease]: one for each kind of value that it
 /// accepts at each place in its requests and its stored data. Nodes with different releases of
 /// d-engine compare them, so the hashed texts must not change.
-final class ServiceFeatures {
+public final class ServiceFeatures {
 
   /// Each of these types accepts all values of the other one.
   private static final Map<String, List<String>> NARROWER =
@@ -78,14 +78,14 @@ final class ServiceFeatures {
   }
 
   /// The feature of a release that declares an index.
-  static int of(IndexSpec index) {
+  public static int of(IndexSpec index) {
     return hash("index", index.signature());
   }
 
   /// Whether a release may have a table or a cell.
   ///
   /// @param table its stored name; empty for the service itself
-  static boolean mayUse(ServiceRelease release, String service, String table) {
+  public static boolean mayUse(ServiceRelease release, String service, String table) {
     return table.isEmpty()
         ? release.has(service)
         : release.isAbridged(service)

@@ -1,10 +1,11 @@
-package dengine.tables;
+package dengine.tables.tools;
 
 import dengine.api.InvalidRequestException;
 import dengine.api.RejectedException;
 import dengine.engine.spi.StorageException;
 import dengine.kv.request.Futures;
 import dengine.machine.service.Outcome;
+import dengine.tables.TableService;
 import dengine.tables.browse.TableBrowser;
 import dengine.tables.index.DeclaredIndex;
 import dengine.tables.index.IndexCatalog;
@@ -12,6 +13,7 @@ import dengine.tables.index.IndexRequest;
 import dengine.tables.index.IndexSize;
 import dengine.tables.index.IndexSpec;
 import dengine.tables.index.StoredIndex;
+import dengine.tables.release.ServiceFeatures;
 import dengine.tables.runner.Payload;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexAudit;

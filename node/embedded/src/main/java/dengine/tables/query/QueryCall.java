@@ -1,4 +1,4 @@
-package dengine.tables;
+package dengine.tables.query;
 
 import dengine.api.ReadPolicy;
 import dengine.kv.rows.RowView;

@@ -1,4 +1,4 @@
-package dengine.tables;
+package dengine.tables.release;
 
 import dengine.api.log.SafeLogger;
 import dengine.engine.file.PortableFiles;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// the histories, and writes none.
 final class SchemaFile {
 
-  private static final System.Logger LOG = SafeLogger.of(SchemaFile.class.getName());
+  private static final System.Logger LOG = SafeLogger.of("dengine.tables.SchemaFile");
   private static final String NAME = "SCHEMAS";
 
   /// Null if the application has supplied the storage.

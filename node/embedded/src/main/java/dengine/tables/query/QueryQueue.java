@@ -1,4 +1,4 @@
-package dengine.tables;
+package dengine.tables.query;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

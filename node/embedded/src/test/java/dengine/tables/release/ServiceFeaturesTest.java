@@ -1,4 +1,4 @@
-package dengine.tables;
+package dengine.tables.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

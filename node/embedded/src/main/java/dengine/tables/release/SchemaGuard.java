@@ -1,4 +1,4 @@
-package dengine.tables;
+package dengine.tables.release;
 
 import dengine.api.log.SafeLogger;
 import dengine.engine.Node;
@@ -23,13 +23,18 @@ import java.util.function.Function;
 /// the rest of the cluster may have processed them in the meantime. Thread-safe.
 public final class SchemaGuard {
 
-  private static final System.Logger LOG = SafeLogger.of(SchemaGuard.class.getName());
+  private static final System.Logger LOG = SafeLogger.of("dengine.tables.SchemaGuard");
 
   /// Short, because the caller may be about to start the other nodes.
   private static final Duration LEADER_WAIT = Duration.ofSeconds(3);
 
   private static final Duration CATCH_UP_WAIT = Duration.ofMinutes(1);
   private static final Duration POLL = Duration.ofMillis(50);
+
+  /// Reads a service's current rows.
+  public interface Store {
+    <T> T read(Function<RowReader, T> read);
+  }
 
   private final SchemaFile file;
 
@@ -86,8 +91,8 @@ public final class SchemaGuard {
   /// that takes too long, the node starts, and stops if the check fails.
   ///
   /// @throws StorageException.Inconsistent if it must not start
-  public static void awaitChecks(List<TableService<?, ?>> services, Node node) {
-    List<ReleaseCheck> checks = services.stream().map(it -> it.definition().check()).toList();
+  public static void awaitChecks(List<Definition<?, ?>> services, Node node) {
+    List<ReleaseCheck> checks = services.stream().map(Definition::check).toList();
     Duration waited = Duration.ZERO;
     try {
       for (ReleaseCheck check : checks) {
@@ -107,11 +112,11 @@ public final class SchemaGuard {
   /// Records a service's schema. The node must have caught up.
   ///
   /// @throws StorageException.Inconsistent at the first call, if the service cannot read its data
-  synchronized void update(TableService<?, ?> service) {
-    seen.put(service.types().name(), service.stored(rows -> update(service.definition(), rows)));
+  public synchronized void update(Definition<?, ?> service, Store store) {
+    seen.put(service.name(), store.read(rows -> record(service, rows)));
   }
 
-  private byte[][] update(Definition<?, ?> service, RowReader rows) {
+  private byte[][] record(Definition<?, ?> service, RowReader rows) {
     byte[][] current = {rows.get(Keys.of(Keys.SCHEMA)), rows.get(Keys.history())};
     byte[][] before = seen.get(service.name());
     if (!Arrays.deepEquals(before, current)) {
@@ -125,7 +130,7 @@ public final class SchemaGuard {
 
   /// Follows the drops in the services that this node has run before. A later release may use their
   /// names for other types. The node must have caught up.
-  synchronized void updateRetired(Function<String, Schema> stored) {
+  public synchronized void updateRetired(Function<String, Schema> stored) {
     for (String service : List.copyOf(retired)) {
       Schema schema = stored.apply(service);
       if (schema.isDropping() || schema.isDropped()) {

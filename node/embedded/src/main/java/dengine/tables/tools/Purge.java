@@ -1,7 +1,8 @@
-package dengine.tables;
+package dengine.tables.tools;
 
 import dengine.kv.request.Futures;
 import dengine.machine.service.ServiceSummary;
+import dengine.tables.HostNode;
 import dengine.tables.index.IndexCatalog;
 import dengine.tables.index.StoredIndex;
 import dengine.tables.runner.Header;
@@ -26,14 +27,16 @@ final class Purge {
   private static final Duration CONSUMER_WAIT = Duration.ofSeconds(5);
 
   private final DataTools tools;
+  private final HostNode host;
   private final Iterator<String> services;
   private final Duration deadline;
   private final List<String> kept = new ArrayList<>();
   private final CompletableFuture<List<String>> result = new CompletableFuture<>();
 
-  Purge(DataTools tools, List<String> services, Duration deadline) {
+  Purge(DataTools tools, HostNode host, Duration deadline) {
     this.tools = tools;
-    this.services = services.iterator();
+    this.host = host;
+    this.services = host.storedServices().iterator();
     this.deadline = deadline;
   }
 
@@ -72,10 +75,9 @@ final class Purge {
   private void inspect(String service, long lastEvent) {
     Supplier<CompletableFuture<List<String>>> read =
         () ->
-            CompletableFuture.completedFuture(tools.stored(service, rows -> left(rows, lastEvent)));
+            CompletableFuture.completedFuture(host.stored(service, rows -> left(rows, lastEvent)));
     var unused =
-        tools
-            .whenCurrent(read, deadline)
+        host.whenCurrent(read, deadline)
             .whenComplete(
                 (left, failure) ->
                     end(service, failure == null ? left : List.of(unfinished(failure))));

@@ -1,17 +1,14 @@
-package dengine.tables;
+package dengine.tables.tools;
 
 import dengine.api.InvalidRequestException;
 import dengine.engine.Node;
-import dengine.kv.request.Futures;
-import dengine.kv.rows.RowSpace;
 import dengine.kv.rows.RowView;
 import dengine.machine.service.Page;
 import dengine.machine.service.PendingTimer;
+import dengine.tables.HostNode;
+import dengine.tables.TableService;
 import dengine.tables.browse.TableBrowser;
-import dengine.tables.runner.TimerRows;
 import dengine.tables.schema.TableType;
-import dengine.tables.state.IndexGate;
-import dengine.tables.stored.StoredTables;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,24 +23,18 @@ public final class StoredService {
   public record Pinned(long revision, RowView view, TableBrowser browser) {}
 
   private final String name;
-  private final TableServices.Setup setup;
+  private final HostNode host;
   private final @Nullable TableService<?, ?> running;
-  private final @Nullable IndexGate gate;
 
-  /// The last two arguments are null unless this node runs the service.
-  StoredService(
-      String name,
-      TableServices.Setup setup,
-      @Nullable TableService<?, ?> running,
-      @Nullable IndexGate gate) {
+  /// @param running null unless this node runs the service.
+  StoredService(String name, HostNode host, @Nullable TableService<?, ?> running) {
     this.name = name;
-    this.setup = setup;
+    this.host = host;
     this.running = running;
-    this.gate = gate;
   }
 
   public Node node() {
-    return setup.node();
+    return host.node();
   }
 
   /// Empty unless this node runs the service.
@@ -53,7 +44,7 @@ public final class StoredService {
 
   /// What operators can see and do with the indexes.
   public IndexTools indexes() {
-    return new IndexTools(this, gate);
+    return new IndexTools(this, running == null ? null : running.indexGate());
   }
 
   private List<TableType> declared() {
@@ -64,12 +55,12 @@ public final class StoredService {
   ///
   /// @param table its stored name; empty for the service itself
   public boolean mayBeUsed(String table) {
-    return new NodeRunnerHost(node(), setup.store()).obstacleToDrop(name, table).isPresent();
+    return host.obstacleToDrop(name, table).isPresent();
   }
 
   /// Reads from this node's store as it is. May wait for the disk.
   public <T> T read(Function<TableBrowser, T> read) {
-    try (RowView view = setup.store().rows()) {
+    try (RowView view = host.store().rows()) {
       return read.apply(new TableBrowser(view, name, declared()));
     }
   }
@@ -82,10 +73,7 @@ public final class StoredService {
   /// Reads a page of timers, as a linearizable read.
   public CompletableFuture<Page<PendingTimer>> timers(
       Page.Request page, boolean onlyFailed, Duration deadline) {
-    long wall = node().clock().wallMillis();
-    return readCurrent(
-        it -> TimerRows.page(it.reader(), page, onlyFailed, node().services().appliedTime(), wall),
-        deadline);
+    return whenCurrent(() -> host.timers(name, page, onlyFailed), deadline);
   }
 
   /// Opens a view for a long linearizable read.
@@ -96,11 +84,11 @@ public final class StoredService {
   /// A view does not know its revision, so the rare one that races with a batch is opened again.
   private Pinned pinNow() {
     while (true) {
-      long revision = setup.store().revision();
-      RowView view = setup.store().rows();
+      long revision = host.store().revision();
+      RowView view = host.store().rows();
       Pinned pinned = null;
       try {
-        if (setup.store().revision() == revision) {
+        if (host.store().revision() == revision) {
           view.allowRevocation();
           pinned = new Pinned(revision, view, new TableBrowser(view, name, declared()));
           return pinned;
@@ -115,30 +103,14 @@ public final class StoredService {
 
   /// Runs a task that may wait for the disk, once the store has all acknowledged writes.
   private <T> CompletableFuture<T> whenCurrent(Supplier<T> task, Duration deadline) {
-    return Futures.then(
-        setup.reads().catchUp(deadline),
-        unused -> {
-          CompletableFuture<T> result = new CompletableFuture<>();
-          node().executeCallback(() -> Futures.pass(result, () -> runIfStored(task)));
-          return result;
-        });
+    return host.whenCurrent(() -> runIfStored(task), deadline);
   }
 
   private <T> CompletableFuture<T> runIfStored(Supplier<T> task) {
-    if (running == null && !namesIn(setup).contains(name)) {
+    if (running == null && !host.storedServices().contains(name)) {
       throw new InvalidRequestException(
-          "this node has no service with that name; it stores " + namesIn(setup));
+          "this node has no service with that name; it stores " + host.storedServices());
     }
     return CompletableFuture.completedFuture(task.get());
-  }
-
-  static List<String> namesIn(TableServices.Setup setup) {
-    // An application's own store may not support rows.
-    if (setup.store().newestVersion() < RowSpace.VERSION) {
-      return List.of();
-    }
-    try (RowView view = setup.store().rows()) {
-      return List.copyOf(StoredTables.services(view));
-    }
   }
 }
