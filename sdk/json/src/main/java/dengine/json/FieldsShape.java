@@ -81,7 +81,7 @@ final class FieldsShape implements Shape {
     }
     for (Field field : required) {
       if (!values.containsKey(field.stored)) {
-        throw new JsonException("the field is missing").in(field.name.text());
+        throw JsonException.missingField(field.name.text());
       }
     }
     if (isVariant) {

@@ -11,6 +11,7 @@ final class JsonException extends IOException {
 
   private String location = "";
   private int fields;
+  private boolean isMissingField;
 
   JsonException(String message) {
     super(message);
@@ -18,6 +19,16 @@ final class JsonException extends IOException {
 
   JsonException(String message, Throwable cause) {
     super(message, cause);
+  }
+
+  static JsonException missingField(String name) {
+    JsonException missing = new JsonException("the field is missing");
+    missing.isMissingField = true;
+    return missing.in(name);
+  }
+
+  boolean isMissingField() {
+    return isMissingField;
   }
 
   static JsonException tooDeep(int limit) {

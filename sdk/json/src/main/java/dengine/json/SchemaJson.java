@@ -19,7 +19,13 @@ public final class SchemaJson {
   /// @param isRequired whether a record must have this component
   /// @param isLive whether it is known that no release has removed it
   /// @param name what a component or a constant is written as; null for its stored name
-  public record Part(String type, boolean isRequired, boolean isLive, @Nullable String name) {}
+  public record Part(String type, boolean isRequired, boolean isLive, @Nullable String name) {
+
+    /// Whether a value may have several notations that [SchemaJson#encode] preserves.
+    public boolean mayBeDecimal() {
+      return type.equals("BigDecimal") || type.equals(SchemaPaths.REMOVED);
+    }
+  }
 
   private final Shape shape;
 
@@ -56,13 +62,26 @@ public final class SchemaJson {
   }
 
   /// Whether the values that fill two arrays from an offset on differ at most in the order of
-  /// their records' fields, in whitespace and in escapes.
+  /// their records' fields and in notation. For example, 19.9 is the same as 19.90.
   public boolean isSame(byte[] one, byte[] other, int from) throws IOException {
-    Shape any = new UntypedShape();
-    return Objects.equals(
-            JsonInput.of(Dialect.ROW, one, from).value(any),
-            JsonInput.of(Dialect.ROW, other, from).value(any))
-        && SchemaValues.haveSameOrder(read(one, from), read(other, from));
+    return SchemaValues.comparable(read(one, from))
+        .equals(SchemaValues.comparable(read(other, from)));
+  }
+
+  /// Encodes a replacement with the old notation of each decimal whose value has not changed. Both
+  /// values fill their arrays from an offset on.
+  public byte[] keepingDecimals(byte[] old, byte[] next, int from) throws IOException {
+    return encode(Objects.requireNonNull(Decimals.keepingForms(read(old, from), read(next, from))));
+  }
+
+  /// Encodes the value that fills an array from an offset on, without trailing zeros in decimals.
+  public byte[] normalized(byte[] json, int from) throws IOException {
+    return encode(Objects.requireNonNull(Decimals.normalized(read(json, from))));
+  }
+
+  /// Whether [#decode] has failed because a record lacks a required component.
+  public static boolean isMissingField(Exception failure) {
+    return failure instanceof JsonException problem && problem.isMissingField();
   }
 
   /// The path of a live field that a replacement lacks, although the old value has more than the

@@ -21,24 +21,26 @@ final class SchemaValues {
 
   private SchemaValues() {}
 
-  /// Whether the maps in two otherwise equal values have the same order.
-  static boolean haveSameOrder(@Nullable Object one, @Nullable Object other) {
-    return Objects.equals(comparable(one), comparable(other));
-  }
-
-  private static Object comparable(@Nullable Object value) {
+  /// Converts a value so that `equals` ignores the order of a record's fields and the notation of
+  /// decimals, but not the order of a map or a set.
+  static Object comparable(@Nullable Object value) {
+    if (value == null) {
+      return Optional.empty();
+    }
     if (value instanceof FieldsShape.Values record) {
       Map<String, Object> fields = new HashMap<>();
       record.forEach((name, field) -> fields.put(name, comparable(field)));
       return fields;
     }
     if (value instanceof Map<?, ?> map) {
-      return List.of(comparable(map.keySet()), comparable(map.values()));
+      return Map.entry(comparable(map.keySet()), comparable(map.values()));
     }
     if (value instanceof Collection || value instanceof Object[] || value instanceof Optional) {
       return elements(value).stream().map(SchemaValues::comparable).toList();
     }
-    return value instanceof byte[] bytes ? Arrays.toString(bytes) : String.valueOf(value);
+    return value instanceof byte[] bytes
+        ? Arrays.toString(bytes)
+        : Objects.requireNonNullElse(Decimals.numberOf(value), value);
   }
 
   private static List<?> elements(@Nullable Object value) {

@@ -9,7 +9,7 @@ import java.util.Objects;
 /// Any JSON, as maps, lists and strings.
 final class UntypedShape implements Shape {
   /// A number or a boolean.
-  private record Literal(String text) {}
+  record Literal(String text) {}
 
   private final Shape object =
       SchemaShapes.container(

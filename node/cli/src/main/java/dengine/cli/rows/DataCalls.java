@@ -21,6 +21,7 @@ import dengine.proto.v1.PauseRequest;
 import dengine.proto.v1.RowChange;
 import dengine.proto.v1.RowFault;
 import dengine.proto.v1.ServiceToolsGrpc;
+import dengine.proto.v1.StoredType;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.net.ConnectException;
@@ -101,6 +102,24 @@ public final class DataCalls implements AutoCloseable {
     return response;
   }
 
+  /// The stored types of a table's keys and rows.
+  public List<StoredType> typesOf(String table) {
+    ChangeRowsRequest request =
+        ChangeRowsRequest.newBuilder()
+            .setService(target.service)
+            .setDryRun(true)
+            .setDescribeTable(table)
+            .build();
+    ChangeRowsResponse response = call(Kind.DRY_RUN, node -> node.changeRows(request));
+    if (response.getTypesCount() == 0) {
+      throw new InvalidRequestException(
+          response.hasFault()
+              ? response.getFault().getMessage()
+              : "CSV and flat JSON need a leader with a release after 0.6.0; upgrade the cluster");
+    }
+    return response.getTypesList();
+  }
+
   /// Changes a row, and does not retry once the outcome is unknown.
   public ChangeRowsResponse writeOnce(RowChange change) {
     return change(List.of(change), Kind.ONCE);
@@ -130,21 +149,19 @@ public final class DataCalls implements AutoCloseable {
 
   /// The message of a fault, with the option that would avoid it.
   public static String explain(RowFault fault) {
-    String message = fault.getMessage();
-    if (message.startsWith("conversions is missing")) {
-      return message
-          + ". If a tool has dropped that field, restore it."
-          + " Pass --conversions 0 if the file is older than the table's first conversion."
-          + " Otherwise its rows may be a mix, so export them again with this release";
-    }
-    if (message.startsWith("a tool may have altered")) {
-      return message + ". Keep the values as they were exported, or pass --allow-lossy";
-    }
-    return message.endsWith("the field is missing")
-        ? message
-            + ". The whole row is replaced, so add the field, or pass --allow-missing-fields"
-            + " for rows from an earlier release"
-        : message;
+    String advice =
+        switch (fault.getReason()) {
+          case MISSING_CONVERSIONS ->
+              ". If a tool has dropped that field, restore it."
+                  + " Pass --conversions 0 if the file is older than the table's first conversion."
+                  + " Otherwise its rows may be a mix, so export them again with this release";
+          case LOSSY_REWRITE -> ". Keep the values as they were exported, or pass --allow-lossy";
+          case MISSING_FIELD ->
+              ". The whole row is replaced, so add the field, or pass --allow-missing-fields"
+                  + " for rows from an earlier release";
+          case UNSPECIFIED, UNRECOGNIZED -> "";
+        };
+    return fault.getMessage() + advice;
   }
 
   /// Pauses or resumes the service, and returns false if it was already in that state.

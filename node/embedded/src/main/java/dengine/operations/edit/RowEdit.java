@@ -18,7 +18,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +66,7 @@ final class RowEdit {
       }
     }
     if (isDryRun) {
-      byte[] value = Objects.requireNonNullElse(row.value(), new byte[0]);
+      byte[] value = row.value() == null ? new byte[0] : row.table().normalized(row.value());
       checked
           .setEffect(row.effect())
           .setValueHash(hash(row.key(), value).asReadOnlyByteBuffer().getLong());

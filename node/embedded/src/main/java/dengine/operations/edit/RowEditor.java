@@ -6,6 +6,7 @@ import dengine.proto.v1.ChangeRowsRequest;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.RowChange;
 import dengine.proto.v1.RowFault;
+import dengine.proto.v1.StoredType;
 import dengine.tables.runner.Editor;
 import dengine.tables.schema.KeyFormat;
 import dengine.tables.schema.StateType;
@@ -47,11 +48,32 @@ public final class RowEditor implements Editor {
   public Editor.Result edit(byte[] message, CallIndexes call) {
     try {
       ChangeRowsRequest request = ChangeRowsRequest.parseFrom(message);
-      ChangeRowsResponse response = edit(request, call);
+      ChangeRowsResponse response =
+          request.getDryRun() && request.hasDescribeTable()
+              ? describe(request.getDescribeTable())
+              : edit(request, call);
       return new Editor.Result(response.toByteArray(), response.hasFault() || request.getDryRun());
     } catch (InvalidProtocolBufferException malformed) {
       throw new UncheckedIOException(malformed);
     }
+  }
+
+  private ChangeRowsResponse describe(String table) {
+    var response = ChangeRowsResponse.newBuilder();
+    try {
+      for (var entry : tables.named(table).types().entrySet()) {
+        var part = entry.getValue();
+        var type =
+            StoredType.newBuilder()
+                .setPath(entry.getKey())
+                .setType(part.type())
+                .setRequired(part.isRequired());
+        response.addTypes(part.name() == null ? type : type.setName(part.name()));
+      }
+    } catch (InvalidRequestException unknown) {
+      response.setFault(RowFault.newBuilder().setMessage(String.valueOf(unknown.getMessage())));
+    }
+    return response.build();
   }
 
   private ChangeRowsResponse edit(ChangeRowsRequest request, CallIndexes call) {
@@ -81,7 +103,7 @@ public final class RowEditor implements Editor {
         edit.requireUnique(rows.get(at));
       }
     } catch (Fault fault) {
-      var found = RowFault.newBuilder().setKind(fault.kind).setChange(at);
+      var found = RowFault.newBuilder().setKind(fault.kind).setReason(fault.reason).setChange(at);
       return ChangeRowsResponse.newBuilder().setFault(found.setMessage(fault.getMessage())).build();
     }
     ChangeRowsResponse.Builder response = edit.response();
@@ -113,6 +135,9 @@ public final class RowEditor implements Editor {
       byte[] old = call.rows().get(Keys.concat(Keys.rowsOf(table.storedName()), key));
       byte[] given =
           change.hasValue() ? table.row(change.getValue(), formatOf(change, table)) : null;
+      if (old != null && given != null) {
+        given = table.keepingDecimals(old, given);
+      }
       byte[] value = given;
       TableType type = classes.get(table.storedName());
       if (type != null && value != null && (old == null || !table.isSame(old, value))) {
@@ -124,6 +149,7 @@ public final class RowEditor implements Editor {
         Optional<String> erased = table.erasedField(old, given);
         if (erased.isPresent()) {
           throw Fault.invalid(
+              RowFault.Reason.MISSING_FIELD,
               "the stored value of %s would be erased, because the field is missing"
                   .formatted(erased.get()));
         }
@@ -131,10 +157,13 @@ public final class RowEditor implements Editor {
       if (old != null && given != null && change.getRefuseLossy()) {
         Optional<String> loss = table.lossyRewrite(old, given);
         if (loss.isPresent()) {
-          throw Fault.invalid("a tool may have altered this row: " + loss.get());
+          throw Fault.invalid(
+              RowFault.Reason.LOSSY_REWRITE, "a tool may have altered this row: " + loss.get());
         }
       }
       return row;
+    } catch (StoredTable.MissingFieldException missing) {
+      throw Fault.invalid(RowFault.Reason.MISSING_FIELD, String.valueOf(missing.getMessage()));
     } catch (InvalidRequestException invalid) {
       throw Fault.invalid(String.valueOf(invalid.getMessage()));
     }
@@ -144,6 +173,7 @@ public final class RowEditor implements Editor {
   private static int formatOf(RowChange change, StoredTable table) throws Fault {
     if (change.getImported() && !change.hasConversions() && table.conversions() > 0) {
       throw Fault.invalid(
+          RowFault.Reason.MISSING_CONVERSIONS,
           "conversions is missing, and a row of %s may have been through 0 to %d"
               .formatted(table.name(), table.conversions()));
     }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The order and the kinds of a key's parts. It converts between the bytes of [KeyFormat] and the
@@ -40,6 +41,12 @@ record KeyLayout(@Nullable KeyKind kind, Map<String, KeyLayout> components) {
     } else {
       throw new IllegalArgumentException("a part of a key cannot be " + value);
     }
+  }
+
+  /// Visits the schema's paths of this key and its components, in their declared order.
+  void forEachPath(String path, Consumer<String> action) {
+    action.accept(path);
+    components.forEach((name, layout) -> layout.forEachPath(path + "." + name, action));
   }
 
   /// Bytes of another layout may cause any runtime exception.

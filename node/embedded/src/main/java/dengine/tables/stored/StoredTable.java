@@ -12,10 +12,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +31,15 @@ public final class StoredTable {
   private static final byte[] EMPTY = {};
   private static final Set<String> UNQUOTED = Set.of("integer", "Boolean");
 
+  /// A row lacks a field that [#allowingMissingFields] does not require.
+  public static final class MissingFieldException extends InvalidRequestException {
+    private static final long serialVersionUID = 1L;
+
+    private MissingFieldException(String message) {
+      super(message);
+    }
+  }
+
   private record KeyCodec(KeyLayout layout, SchemaJson json) {}
 
   private final String name;
@@ -35,6 +47,7 @@ public final class StoredTable {
   private final Map<String, SchemaJson.Part> parts;
   private final Set<String> columns;
   private final boolean hasDetails;
+  private final boolean hasDecimals;
   private final SchemaJson.@Nullable Part keyPart;
   private final int newest;
   private final Map<Integer, SchemaJson> formats = new ConcurrentHashMap<>();
@@ -52,6 +65,7 @@ public final class StoredTable {
     this.parts = parts;
     this.columns = columns;
     this.hasDetails = hasDetails;
+    this.hasDecimals = parts.values().stream().anyMatch(SchemaJson.Part::mayBeDecimal);
     this.keyPart = parts.get(storedName + "#key");
     int conversions = 0;
     while (parts.containsKey(storedName + "#" + (conversions + 1))) {
@@ -76,6 +90,22 @@ public final class StoredTable {
   /// The number of conversions of the newest type of rows.
   public int conversions() {
     return newest;
+  }
+
+  /// The types of the key and the rows, by their paths without the table's name. A type precedes
+  /// its parts, and the components of the key are in their declared order.
+  public Map<String, SchemaJson.Part> types() {
+    Set<String> paths = new LinkedHashSet<>();
+    if (!isCell()) {
+      keys().layout.forEachPath(storedName + "#key.", paths::add);
+    }
+    paths.addAll(new TreeSet<>(parts.keySet()));
+    paths.removeAll(Set.of(storedName, storedName + "#key"));
+    Map<String, SchemaJson.Part> types = new LinkedHashMap<>();
+    for (String path : paths) {
+      types.put(path.substring(storedName.length()), Objects.requireNonNull(parts.get(path)));
+    }
+    return types;
   }
 
   /// Tells an operator what the stored schema lacks; empty if it is complete.
@@ -192,7 +222,10 @@ public final class StoredTable {
       SchemaJson format = format(conversions);
       return RowFormat.stored(name, conversions, format.encode(format.decode(json)));
     } catch (IOException | IllegalArgumentException invalid) {
-      throw invalid("row", invalid);
+      InvalidRequestException rejection = invalid("row", invalid);
+      throw SchemaJson.isMissingField(invalid)
+          ? new MissingFieldException(String.valueOf(rejection.getMessage()))
+          : rejection;
     }
   }
 
@@ -201,7 +234,32 @@ public final class StoredTable {
         conversions, it -> new SchemaJson(storedName + "#" + it, parts, columns));
   }
 
-  /// Whether two stored rows differ at most in the order of their records' fields.
+  /// See [SchemaJson#keepingDecimals]. Returns `next` if a conversion lies between the two stored
+  /// rows, or the old one is malformed.
+  public byte[] keepingDecimals(byte[] old, byte[] next) {
+    if (!hasDecimals || old[0] != next[0] || Arrays.equals(old, next)) {
+      return next;
+    }
+    try {
+      return RowFormat.stored(
+          name, old[0], allowingMissingFields().format(old[0]).keepingDecimals(old, next, 1));
+    } catch (IOException malformed) {
+      return next;
+    } catch (IllegalArgumentException tooLarge) {
+      throw invalid("row", tooLarge);
+    }
+  }
+
+  /// A stored row without the trailing zeros of its decimals, for hashing.
+  public byte[] normalized(byte[] row) {
+    try {
+      return hasDecimals ? RowFormat.stored(name, row[0], format(row[0]).normalized(row, 1)) : row;
+    } catch (IOException | IllegalArgumentException overLimit) {
+      return row;
+    }
+  }
+
+  /// See [SchemaJson#isSame].
   public boolean isSame(byte[] row, byte[] other) {
     try {
       return Arrays.equals(row, other)
