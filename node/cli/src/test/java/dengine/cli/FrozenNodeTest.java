@@ -71,6 +71,7 @@ final class FrozenNodeTest {
       service resume: shop
       service retry-timer: shop t
       service rows: shop orders
+      service remove-consumer: shop c
       service skip: shop c 1
       service submit: shop Order {}
       service timers: shop

@@ -7,6 +7,7 @@ import dengine.engine.spi.StorageEngine;
 import dengine.machine.fields.ServiceMachine;
 import dengine.machine.fields.StateSnapshots;
 import dengine.machine.service.Capacities;
+import dengine.machine.service.ConsumerReport;
 import dengine.machine.service.EventCursor;
 import dengine.machine.service.FeedEvent;
 import dengine.machine.service.Outcome;
@@ -53,6 +54,11 @@ final class ServiceKind<S, E> implements NodeSetup.Kind<ServiceReplica<S, E>> {
     var worker =
         new ServiceWorker(
             host.node(), setup.execution, feed(machine), monitor, inner::submitAsLeader);
+    host.node()
+        .services()
+        .listen(
+            (from, message) ->
+                ConsumerReport.decode(message).ifPresent(it -> worker.census().received(from, it)));
     worker.start();
     var service = new PlainFieldService<>(inner, types, monitor, worker);
     var checks = new CallerChecks(host.node(), setup.execution);

@@ -1,5 +1,6 @@
 package dengine.tables;
 
+import dengine.machine.service.ConsumerReport;
 import dengine.machine.session.Ticket;
 import dengine.tables.runner.Reply;
 
@@ -20,4 +21,7 @@ sealed interface PeerMessage {
 
   /// The leader has moved the consumers back after a repair. Release 0.5.0 ignores this.
   record Rewound(String service) implements PeerMessage {}
+
+  /// The consumers that the sender runs.
+  record Consumers(ConsumerReport report) implements PeerMessage {}
 }

@@ -1,5 +1,6 @@
 package dengine.tables;
 
+import dengine.machine.service.ConsumerReport;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceTypes;
 import dengine.machine.service.StoredOutcome;
@@ -42,6 +43,7 @@ final class PeerMessages {
         out -> {
           switch (message) {
             case PeerMessage.Submit submit -> write(submit, out);
+            case PeerMessage.Consumers(ConsumerReport report) -> out.write(report.encode());
             case PeerMessage.Replied(String service, long call, Reply reply) -> {
               out.writeUTF(service);
               out.writeLong(call);
@@ -129,6 +131,11 @@ final class PeerMessages {
     byte kind = in.readByte();
     if (kind == REWOUND) {
       return new PeerMessage.Rewound(service);
+    }
+    if (kind == ConsumerReport.KIND) {
+      return new PeerMessage.Consumers(
+          ConsumerReport.decode(bytes)
+              .orElseThrow(() -> new IOException("a malformed list of consumers")));
     }
     if (kind != SUBMIT) {
       return new PeerMessage.Replied(service, call, reply(kind, in));

@@ -9,6 +9,7 @@ import dengine.engine.spi.Execution;
 import dengine.engine.spi.StorageException;
 import dengine.kv.access.GuardedStore;
 import dengine.machine.service.Capacities;
+import dengine.machine.service.ConsumerReport;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceTypes;
 import dengine.tables.release.OwnRelease;
@@ -191,6 +192,7 @@ public final class TableServices {
     try {
       switch (PeerMessages.decode(bytes)) {
         case PeerMessage.Submit submit -> submit(from, submit);
+        case PeerMessage.Consumers(ConsumerReport report) -> consumersReported(from, report);
         case PeerMessage.Replied(String name, long call, Reply reply) -> {
           TableService<?, ?> service = services.get(name);
           if (service != null) {
@@ -204,6 +206,15 @@ public final class TableServices {
       }
     } catch (IOException malformed) {
       LOG.log(System.Logger.Level.DEBUG, () -> "event=message-ignored from=" + from, malformed);
+    }
+  }
+
+  private void consumersReported(int from, ConsumerReport report) {
+    TableService<?, ?> service = services.get(report.service());
+    if (service != null) {
+      service.worker().census().received(from, report);
+    } else if (report.wantsReply()) {
+      node.services().send(from, ConsumerReport.none(report.service()).encode());
     }
   }
 

@@ -6,6 +6,7 @@ import dengine.json.RowJson;
 import dengine.json.StoredNames;
 import dengine.machine.Service;
 import dengine.machine.Table;
+import dengine.machine.service.ConsumerReport;
 import dengine.machine.service.Outcome;
 import dengine.machine.session.Ticket;
 import dengine.tables.runner.Definition;
@@ -64,6 +65,7 @@ public final class TablesTarget implements Target {
     byte[] keyed = new Payload.Call(new byte[1], "", new byte[2 * Payload.KEY_BYTES], 7).encode();
     seeds.add(PeerMessages.encode(new PeerMessage.Submit("shop", 1, ticket, 1, keyed, "")));
     seeds.add(PeerMessages.encode(new PeerMessage.Rewound("shop")));
+    seeds.add(new ConsumerReport("shop", true, false, List.of("mail")).encode());
     Stream.of(
             Reply.UNKNOWN,
             new Reply.Rejected(Reply.Reason.QUOTA, "full"),

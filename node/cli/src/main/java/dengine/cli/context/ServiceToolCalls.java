@@ -41,6 +41,12 @@ public final class ServiceToolCalls implements AutoCloseable {
     addresses.addFirst(address);
   }
 
+  /// Tries the current address last from now on.
+  public void moveOn() {
+    close();
+    addresses.add(addresses.removeFirst());
+  }
+
   /// Makes a call that changes nothing.
   public <T> T read(Function<ServiceToolsGrpc.ServiceToolsBlockingStub, T> call) {
     List<String> reasons = new ArrayList<>();
@@ -55,8 +61,7 @@ public final class ServiceToolCalls implements AutoCloseable {
         if (!mayDiffer) {
           throw last;
         }
-        close();
-        addresses.addLast(addresses.removeFirst());
+        moveOn();
       }
     }
     throw new CommandException(Objects.requireNonNull(last).exitCode(), String.join("; ", reasons));

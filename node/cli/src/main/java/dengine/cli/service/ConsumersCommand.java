@@ -1,6 +1,5 @@
 package dengine.cli.service;
 
-import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.ServiceToolCalls;
 import dengine.cli.output.Json;
@@ -28,15 +27,7 @@ final class ConsumersCommand extends ToolCommand {
 
   @Override
   int run(ServiceToolCalls tools) {
-    ListServicesResponse all = list(tools);
-    if (!all.getLeaderAddress().isEmpty()) {
-      tools.prefer(all.getLeaderAddress());
-      try {
-        all = list(tools);
-      } catch (CommandException rejected) {
-        context.report("only the leader knows the consumers' problems: " + rejected.getMessage());
-      }
-    }
+    ListServicesResponse all = listOnLeader(tools);
     List<ServiceInfo.Consumer> consumers = find(all, service).getConsumersList();
     if (find(all, service).getPaused()) {
       context.report("the consumers are paused; run `dengine service resume " + service + "`");

@@ -7,7 +7,6 @@ import dengine.cli.output.Sizes;
 import dengine.cli.output.Table;
 import dengine.cli.rows.DataCalls;
 import dengine.proto.v1.ServiceInfo;
-import java.io.Console;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +57,7 @@ final class DropCommand extends DataCommand {
     if (dryRun) {
       return ExitCode.OK;
     }
-    if (!accepted && !isConfirmed(Objects.requireNonNullElse(table, service))) {
+    if (!accepted && !isConfirmed(Objects.requireNonNullElse(table, service), "drop")) {
       context.report(
           "nothing was changed. To delete this data permanently, type its name at the prompt,"
               + " or pass --accept-data-loss");
@@ -93,15 +92,5 @@ final class DropCommand extends DataCommand {
   private static Object describe(ServiceInfo.Table table) {
     Long bytes = table.hasBytes() ? table.getBytes() : null;
     return Json.object("name", table.getName(), "rows", table.getRows(), "bytes", bytes);
-  }
-
-  @SuppressWarnings("SystemConsoleNull") // since Java 25 it is null again without a terminal
-  private static boolean isConfirmed(String name) {
-    Console console = System.console();
-    if (console == null || !console.isTerminal()) {
-      return false;
-    }
-    String typed = console.readLine("This cannot be undone. Type %s to drop it: ", text(name));
-    return typed != null && typed.strip().equals(name);
   }
 }

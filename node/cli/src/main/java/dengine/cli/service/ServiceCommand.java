@@ -29,6 +29,7 @@ import picocli.CommandLine.Command;
       PauseCommand.Pause.class,
       PauseCommand.Resume.class,
       ConsumersCommand.Skip.class,
+      RemoveConsumerCommand.class,
       TimersCommand.Retry.class,
       TimersCommand.Cancel.class,
       TimersCommand.ResetTime.class,

@@ -7,6 +7,7 @@ import dengine.cli.context.ServiceToolCalls;
 import dengine.proto.v1.ListServicesRequest;
 import dengine.proto.v1.ListServicesResponse;
 import dengine.proto.v1.ServiceInfo;
+import java.io.Console;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -26,6 +27,33 @@ abstract class ToolCommand extends ClusterCommand {
 
   static ListServicesResponse list(ServiceToolCalls tools) {
     return tools.read(node -> node.listServices(ListServicesRequest.getDefaultInstance()));
+  }
+
+  /// Asks the leader and stays with it, unless it is unreachable or has the tools off.
+  final ListServicesResponse listOnLeader(ServiceToolCalls tools) {
+    ListServicesResponse all = list(tools);
+    if (all.getLeaderAddress().isEmpty()) {
+      return all;
+    }
+    tools.prefer(all.getLeaderAddress());
+    try {
+      return list(tools);
+    } catch (CommandException rejected) {
+      context.report("only the leader knows the consumers' problems: " + rejected.getMessage());
+      tools.moveOn();
+      return all;
+    }
+  }
+
+  /// Asks the user to type the name of what is about to be lost. False without a terminal.
+  @SuppressWarnings("SystemConsoleNull") // since Java 25 it is null again without a terminal
+  static boolean isConfirmed(String name, String verb) {
+    Console console = System.console();
+    if (console == null || !console.isTerminal()) {
+      return false;
+    }
+    String typed = console.readLine("This cannot be undone. Type %s to %s it: ", text(name), verb);
+    return typed != null && typed.strip().equals(name);
   }
 
   static ServiceInfo find(ListServicesResponse all, String name) {

@@ -65,6 +65,16 @@ final class ServiceAccessTest {
     nodes.close();
   }
 
+  @Test
+  @Tag("medium")
+  void onlyAnAdministratorRemovesAConsumer() {
+    assertThat(run("bob", "remove-consumer", "shop", "mail", "--accept-data-loss")).isEqualTo(3);
+    assertThat(nodes.shell.err).contains("admin");
+
+    assertThat(run("root", "remove-consumer", "shop", "mail", "--accept-data-loss")).isEqualTo(3);
+    assertThat(nodes.shell.err).contains("no such consumer");
+  }
+
   private int run(String user, String... command) {
     List<String> all = new ArrayList<>(List.of("service"));
     all.addAll(List.of(command));

@@ -132,6 +132,11 @@ public record EntryCodec(Json<Object> commands) implements Codec<ServiceEntry>, 
     return bytes.length > 0 && bytes[0] == MOVE_CONSUMER;
   }
 
+  /// Whether bytes hold a [ServiceEntry.RemoveConsumer].
+  public static boolean removesConsumer(byte[] bytes) {
+    return bytes.length > 0 && bytes[0] == REMOVE_CONSUMER;
+  }
+
   /// Decodes an entry for which [#isAboutConsumer] is true.
   ///
   /// @throws BufferUnderflowException if it is truncated

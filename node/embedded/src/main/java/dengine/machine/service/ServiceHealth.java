@@ -25,15 +25,20 @@ public final class ServiceHealth {
 
   private final Node node;
   private final ServiceMonitor monitor;
+  private final ConsumerCensus census;
   private final Function<String, @Nullable FeedConsumer> consumers;
 
   private final AtomicLong nextCheck;
   private volatile long quietUntil;
 
   ServiceHealth(
-      Node node, ServiceMonitor monitor, Function<String, @Nullable FeedConsumer> consumers) {
+      Node node,
+      ServiceMonitor monitor,
+      ConsumerCensus census,
+      Function<String, @Nullable FeedConsumer> consumers) {
     this.node = node;
     this.monitor = monitor;
+    this.census = census;
     this.consumers = consumers;
     this.nextCheck = new AtomicLong(node.clock().nanoTime());
     this.quietUntil = nextCheck.get();
@@ -82,20 +87,38 @@ public final class ServiceHealth {
   public Optional<String> consumerProblem(String name) {
     ServiceSummary summary = monitor.summary();
     long lag = summary.lastEvent() - summary.consumers().getOrDefault(name, summary.lastEvent());
-    if (!node.isLeading() || lag == 0) {
+    if (!node.isLeading()) {
       return Optional.empty();
     }
     FeedConsumer consumer = consumers.apply(name);
-    if (consumer == null && summary.isPaused()) {
+    if (consumer == null) {
+      return summary.isPaused() ? Optional.empty() : ofMissingConsumer(name, lag);
+    }
+    return consumer
+        .trouble()
+        .filter(unused -> lag > 0)
+        .map(it -> it.describe(monitor.name + " " + name));
+  }
+
+  private Optional<String> ofMissingConsumer(String name, long lag) {
+    List<Integer> members = node.membership().membership().members();
+    String remedy = "start it on every node, or " + ServiceSummary.howToRemove(monitor.name, name);
+    if (census.isAbandoned(name, members)) {
+      return Optional.of(
+          "runs on no node, and is %d events behind; before its events fill the feed, %s"
+              .formatted(lag, remedy));
+    }
+    if (lag == 0) {
       return Optional.empty();
     }
-    if (consumer == null) {
-      return Optional.of(
-          "does not run on the leader, and is %d events behind; start it on every node, or call"
-                  .formatted(lag)
-              + " removeConsumer");
-    }
-    return consumer.trouble().map(it -> it.describe(monitor.name + " " + name));
+    String advice =
+        members.stream()
+            .filter(id -> census.runs(id, name))
+            .findFirst()
+            .map(id -> "node " + id + " runs it, so finish the deployment on every node")
+            .orElse(remedy);
+    return Optional.of(
+        "does not run on the leader, and is %d events behind; %s".formatted(lag, advice));
   }
 
   private List<String> ofReplicatedState(ServiceSummary summary) {

@@ -44,15 +44,25 @@ public record ServiceSummary(
         .toList();
   }
 
-  /// The message for a command that a full feed has refused.
+  /// Like [#whyFeedIsFull(String)], with a placeholder for the service's name.
   public String whyFeedIsFull() {
+    return whyFeedIsFull("SERVICE");
+  }
+
+  /// The message for a command that a full feed has refused.
+  public String whyFeedIsFull(String service) {
     if (isPaused) {
       return ("the feed is full, because the service is paused and its consumers are %d events"
-              + " behind; run `dengine service resume`")
-          .formatted(consumerLag());
+              + " behind; run `dengine service resume %s`")
+          .formatted(consumerLag(), service);
     }
-    return ("the feed is full, because the consumer \"%s\" is %d events behind; fix it, or remove"
-            + " it with removeConsumer")
-        .formatted(slowestConsumers().getFirst(), consumerLag());
+    String slowest = slowestConsumers().getFirst();
+    return "the feed is full, because the consumer \"%s\" is %d events behind; fix it, or %s"
+        .formatted(slowest, consumerLag(), howToRemove(service, slowest));
+  }
+
+  static String howToRemove(String service, String consumer) {
+    return "run `dengine service remove-consumer %s %s` if it is retired"
+        .formatted(service, consumer);
   }
 }

@@ -50,6 +50,7 @@ public final class ServiceWorker {
   private final BackgroundCommand rewinds;
   private final BoundedClock clock;
   private final ServiceHealth health;
+  private final ConsumerCensus census;
   private final Queue<EventCursor> subscribers = new ConcurrentLinkedQueue<>();
   private final Map<String, Running> consumers = new ConcurrentSkipListMap<>();
   private final AtomicInteger subscriptions = new AtomicInteger();
@@ -75,7 +76,14 @@ public final class ServiceWorker {
     this.monitor = monitor;
     this.submit = submit;
     this.clock = new BoundedClock(node, () -> monitor.summary().timeOfDay(), this::wake);
-    this.health = new ServiceHealth(node, monitor, this::consumerNamed);
+    this.census =
+        new ConsumerCensus(
+            node.id(),
+            monitor.name,
+            consumers.keySet(),
+            node.clock()::nanoTime,
+            node.services()::send);
+    this.health = new ServiceHealth(node, monitor, census, this::consumerNamed);
     this.worker =
         execution.workerOnDemand("dengine-" + node.id() + "-service", node.clock(), this::round);
     this.stamps = new BackgroundCommand(submit, STAMP_PAUSE, worker::wake);
@@ -99,6 +107,11 @@ public final class ServiceWorker {
   /// Runs about once a second. It leaves an idle worker alone, which can then give up its thread.
   private void tick() {
     subscribers.removeIf(EventCursor::isClosed);
+    // Release 0.4.0 would append the question to its log.
+    if (ServiceEntry.areAllKnownTo(node) && !node.condition().isEnding()) {
+      census.refresh(
+          monitor.summary().consumers().keySet(), node.membership().membership().members());
+    }
     if (monitor.logsTimeOfDay || !situation().equals(lastSituation) || hasBacklog()) {
       worker.wake();
     } else if (!node.condition().isEnding()) {
@@ -197,6 +210,16 @@ public final class ServiceWorker {
   /// What is wrong with the service.
   public ServiceHealth health() {
     return health;
+  }
+
+  /// Receives the peers' reports about their consumers.
+  public ConsumerCensus census() {
+    return census;
+  }
+
+  /// Whether this node or the leader is known to run a consumer, and would undo its removal.
+  public boolean wouldAddAgain(String consumer) {
+    return consumers.containsKey(consumer) || census.runs(node.role().leader(), consumer);
   }
 
   /// Stops a consumer on this node, if it runs here.

@@ -39,6 +39,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -271,6 +272,7 @@ public final class Inspector implements ServiceInspector {
     CompletableFuture<?> done =
         switch (request.getActionCase()) {
           case SKIP -> skip(request.getSkip(), deadline);
+          case REMOVE_CONSUMER -> removeConsumer(request.getRemoveConsumer(), deadline);
           case RETRY_TIMER -> tables(dropped).decideTimer(request.getRetryTimer(), true, deadline);
           case CANCEL_TIMER ->
               tables(dropped).decideTimer(request.getCancelTimer(), false, deadline);
@@ -287,7 +289,9 @@ public final class Inspector implements ServiceInspector {
           LOG.log(
               System.Logger.Level.WARNING,
               "event=intervention service=%s action=%s"
-                  .formatted(running().types().name(), describe(request)));
+                  .formatted(
+                      running == null ? request.getService() : running.types().name(),
+                      describe(request)));
           return outcome instanceof InterveneResponse own
               ? own
               : InterveneResponse.getDefaultInstance();
@@ -303,6 +307,9 @@ public final class Inspector implements ServiceInspector {
 
   /// Only the audit log has the id of a timer, which is the application's data.
   private static String describe(InterveneRequest request) {
+    if (request.hasRemoveConsumer()) {
+      return "remove-consumer consumer=" + request.getRemoveConsumer();
+    }
     if (request.hasDropIndex()) {
       return "drop-index index=%s rebuild=%b"
           .formatted(request.getDropIndex().getName(), request.getDropIndex().getRebuild());
@@ -313,6 +320,35 @@ public final class Inspector implements ServiceInspector {
         : request.getActionCase().name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
+  private CompletableFuture<Outcome> removeConsumer(String name, Duration deadline) {
+    CompletableFuture<Set<String>> current =
+        stored != null
+            ? stored.consumers(deadline)
+            : Futures.map(
+                running().lastEvent(deadline),
+                unused -> running().monitor().summary().consumers().keySet());
+    return Futures.then(
+        current,
+        consumers -> {
+          if (!consumers.contains(name)) {
+            throw noSuchConsumer(consumers);
+          }
+          if (running == null) {
+            return Objects.requireNonNull(stored).removeConsumer(name, deadline);
+          }
+          if (running.worker().wouldAddAgain(name)) {
+            throw new InvalidRequestException(
+                "the application still runs this consumer, and would add it again; first deploy a"
+                    + " release without it, or pass over one event with `dengine service skip`");
+          }
+          return running.submitOwn(new ServiceEntry.RemoveConsumer(name), deadline);
+        });
+  }
+
+  private static InvalidRequestException noSuchConsumer(Set<String> consumers) {
+    return new InvalidRequestException("the service has no such consumer, only " + consumers);
+  }
+
   /// Naming the event makes sure that a repeated call skips no second one.
   private CompletableFuture<Outcome> skip(InterveneRequest.Skip skip, Duration deadline) {
     return Futures.then(
@@ -321,8 +357,7 @@ public final class Inspector implements ServiceInspector {
           Map<String, Long> consumers = running().monitor().summary().consumers();
           Long position = consumers.get(skip.getConsumer());
           if (position == null) {
-            throw new InvalidRequestException(
-                "the service has no such consumer, only " + consumers.keySet());
+            throw noSuchConsumer(consumers.keySet());
           }
           if (skip.getEvent() != position + 1 || skip.getEvent() > last) {
             throw new InvalidRequestException(

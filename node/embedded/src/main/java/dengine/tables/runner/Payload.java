@@ -129,7 +129,7 @@ public sealed interface Payload {
     RequestKind kind = RequestKind.of(bytes);
     return switch (kind) {
       case PLAIN_CALL -> new Call(bytes, "", new byte[0], 0);
-      case CONSUMER -> readConsumer(bytes);
+      case CONSUMER, REMOVE_CONSUMER -> readConsumer(bytes);
       case CALL -> readCall(bodyOf(bytes));
       case RETRY_TIMER, CANCEL_TIMER ->
           new OfTimer(readText(bodyOf(bytes)), kind == RequestKind.RETRY_TIMER);

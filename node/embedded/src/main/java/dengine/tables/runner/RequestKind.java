@@ -10,6 +10,8 @@ public enum RequestKind {
   PLAIN_CALL(RequestKind.NO_BYTE, Queue.COMMANDS, Needs.APPLICATION),
   /// It begins with one of the bytes of [EntryCodec].
   CONSUMER(RequestKind.NO_BYTE, Queue.INTERVENTIONS, Needs.APPLICATION),
+  /// The only entry of [EntryCodec] that any leader can carry out.
+  REMOVE_CONSUMER(RequestKind.NO_BYTE, Queue.INTERVENTIONS, Needs.STORE),
   CALL(0x10, Queue.COMMANDS, Needs.APPLICATION),
   RETRY_TIMER(0x11, Queue.INTERVENTIONS, Needs.STORE),
   CANCEL_TIMER(0x12, Queue.INTERVENTIONS, Needs.STORE),
@@ -58,7 +60,7 @@ public enum RequestKind {
   /// Classifies a request without decoding it.
   public static RequestKind of(byte[] payload) {
     if (EntryCodec.isAboutConsumer(payload)) {
-      return CONSUMER;
+      return EntryCodec.removesConsumer(payload) ? REMOVE_CONSUMER : CONSUMER;
     }
     int slot = payload.length == 0 ? -1 : payload[0] - FIRST_RESERVED;
     return slot >= 0 && slot < RESERVED.length ? RESERVED[slot] : PLAIN_CALL;

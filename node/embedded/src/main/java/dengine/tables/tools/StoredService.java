@@ -3,15 +3,20 @@ package dengine.tables.tools;
 import dengine.api.InvalidRequestException;
 import dengine.engine.Node;
 import dengine.kv.rows.RowView;
+import dengine.machine.service.Outcome;
 import dengine.machine.service.Page;
 import dengine.machine.service.PendingTimer;
+import dengine.machine.service.ServiceEntry;
 import dengine.tables.HostNode;
 import dengine.tables.TableService;
 import dengine.tables.browse.TableBrowser;
+import dengine.tables.runner.Header;
+import dengine.tables.runner.Payload;
 import dengine.tables.schema.TableType;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -24,12 +29,14 @@ public final class StoredService {
 
   private final String name;
   private final HostNode host;
+  private final DataTools data;
   private final @Nullable TableService<?, ?> running;
 
   /// @param running null unless this node runs the service.
-  StoredService(String name, HostNode host, @Nullable TableService<?, ?> running) {
+  StoredService(String name, HostNode host, DataTools data, @Nullable TableService<?, ?> running) {
     this.name = name;
     this.host = host;
+    this.data = data;
     this.running = running;
   }
 
@@ -74,6 +81,18 @@ public final class StoredService {
   public CompletableFuture<Page<PendingTimer>> timers(
       Page.Request page, boolean onlyFailed, Duration deadline) {
     return whenCurrent(() -> host.timers(name, page, onlyFailed), deadline);
+  }
+
+  /// The names of the stored consumers, as a linearizable read.
+  public CompletableFuture<Set<String>> consumers(Duration deadline) {
+    return whenCurrent(
+        () -> host.stored(name, Header::read).summary().consumers().keySet(), deadline);
+  }
+
+  /// Removes a consumer, whether the leader runs the service or not.
+  public CompletableFuture<Outcome> removeConsumer(String consumer, Duration deadline) {
+    return data.submit(
+        name, new Payload.OfConsumer(new ServiceEntry.RemoveConsumer(consumer)), deadline);
   }
 
   /// Opens a view for a long linearizable read.

@@ -33,7 +33,7 @@ public final class StoredServices {
     this.data = new DataTools(services);
     for (TableService<?, ?> service : services.all()) {
       String name = service.types().name();
-      running.put(name, new StoredService(name, host, service));
+      running.put(name, new StoredService(name, host, data, service));
     }
     this.sizes = new SizeCache(host.store()::rows, host.node().clock()::nanoTime, this::wake);
     host.node().beforeTermination(() -> stop().ifPresent(Execution.Worker::close));
@@ -48,7 +48,7 @@ public final class StoredServices {
 
   /// A service that need not exist; its linearizable reads check that.
   public StoredService named(String name) {
-    return running.getOrDefault(name, new StoredService(name, host, null));
+    return running.getOrDefault(name, new StoredService(name, host, data, null));
   }
 
   /// What operators can do to the data of any of them.

@@ -54,7 +54,7 @@ public final class ServiceGateway implements AutoCloseable {
     /// May wait for the disk.
     List<String> names();
 
-    /// Unless the node runs that service, it can only be described and read.
+    /// Unless the node runs that service, its only intervention is to remove a consumer.
     ServiceInspector inspector(String name);
 
     /// Serves the node's other requests.
@@ -277,10 +277,11 @@ public final class ServiceGateway implements AutoCloseable {
     return ReplicatedServiceCalls.call(
         () -> {
           router.permissions().requireAdministrator(pipeline.caller());
-          return router
-              .named(request.getService())
-              .inspector()
-              .intervene(request, pipeline.deadline());
+          ServiceInspector inspector =
+              request.hasRemoveConsumer()
+                  ? inspector(nameOf(request.getService()))
+                  : router.named(request.getService()).inspector();
+          return inspector.intervene(request, pipeline.deadline());
         });
   }
 

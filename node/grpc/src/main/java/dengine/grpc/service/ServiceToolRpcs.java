@@ -86,7 +86,7 @@ final class ServiceToolRpcs extends ServiceToolsGrpc.ServiceToolsImplBase {
 
   @Override
   public void intervene(InterveneRequest request, StreamObserver<InterveneResponse> caller) {
-    if (gateway != null && !gateway.runsAny()) {
+    if (gateway != null && !gateway.runsAny() && !request.hasRemoveConsumer()) {
       // As without the tools, so that the caller tries its next node.
       caller.onError(
           Status.UNIMPLEMENTED

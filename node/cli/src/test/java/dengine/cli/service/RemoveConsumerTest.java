@@ -1,0 +1,169 @@
+package dengine.cli.service;
+
+import static dengine.cli.service.ShopNodes.LONG;
+import static dengine.cli.service.ShopNodes.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.api.RateLimitedException;
+import dengine.cli.context.ExitCode;
+import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.ServiceReplica;
+import dengine.machine.Service;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// `dengine service remove-consumer`, and the warnings that lead to it.
+@Timeout(240)
+final class RemoveConsumerTest {
+  private static final String COMMAND = "`dengine service remove-consumer post mail`";
+  private static final String[] REMOVE = {
+    "service", "remove-consumer", "post", "mail", "--accept-data-loss"
+  };
+
+  @TempDir Path directory;
+
+  private static void addConsumer(ShopNodes nodes) {
+    nodes.engines.values().forEach(it -> it.service(Post.SERVICE).consume("mail", _ -> {}));
+    eventually(() -> assertThat(consumers(nodes)).contains("mail"));
+  }
+
+  private static String consumers(ShopNodes nodes) {
+    return nodes.output("service", "consumers", "post", "-o", "value");
+  }
+
+  private static String status(ShopNodes nodes) {
+    return nodes.output("status") + nodes.shell.err;
+  }
+
+  private static void elect(ShopNodes nodes, int id) {
+    eventually(
+        () -> {
+          nodes.engines.values().stream()
+              .filter(it -> it.isLeader() && it.nodeId() != id)
+              .forEach(it -> it.transferLeadership(id));
+          assertThat(nodes.engines.get(id).isLeader()).isTrue();
+        });
+  }
+
+  @Test
+  void aConfirmedRemovalEndsTheRejectionsAfterARollback() {
+    Path audit = directory.resolve("audit");
+    try (var nodes =
+        new ShopNodes(
+            directory,
+            1,
+            Post.SERVICE,
+            "limits.max_data_size",
+            "4MiB",
+            "security.audit_file",
+            audit.toString())) {
+      addConsumer(nodes);
+      assertThat(nodes.run(REMOVE)).isEqualTo(ExitCode.REJECTED);
+      assertThat(nodes.shell.err).contains("would add it again");
+      nodes.deploy(1, Post.SERVICE);
+      var service = nodes.engines.get(1).service(Post.SERVICE);
+      var large = new Post.Send("x".repeat(100_000));
+      assertThatThrownBy(
+              () -> Stream.generate(() -> large).limit(40).forEach(it -> service.submit(it, LONG)))
+          .isInstanceOf(RateLimitedException.class)
+          .hasMessageContaining("dengine service remove-consumer");
+
+      assertThat(nodes.run("service", "remove-consumer", "post", "mial", "--accept-data-loss"))
+          .isEqualTo(ExitCode.REJECTED);
+      assertThat(nodes.shell.err).contains("no such consumer, only [mail]");
+      assertThat(nodes.run("service", "remove-consumer", "post", "mail"))
+          .isEqualTo(ExitCode.NEGATIVE);
+      assertThat(status(nodes)).contains(COMMAND);
+      nodes.output(REMOVE);
+
+      service.submit(large, LONG);
+      assertThat(status(nodes)).doesNotContain("consumer");
+    }
+    assertThat(audit).content().containsPattern("remove_consumer.*mail.*result=ok");
+  }
+
+  @Test
+  @Tag("medium")
+  void statusSuggestsTheRemovalOnlyOnceTheRollbackIsCompleteAndNotDuringAPause() {
+    try (var nodes = new ShopNodes(directory, 2, Post.SERVICE, "monitoring.data_tools", "true")) {
+      addConsumer(nodes);
+      nodes.deploy(1, Post.SERVICE);
+      elect(nodes, 1);
+      assertThat(status(nodes)).doesNotContain("consumer");
+      nodes.engines.get(1).service(Post.SERVICE).submit(new Post.Send("hello"), LONG);
+      eventually(
+          () -> assertThat(status(nodes)).contains("node 2 runs it").doesNotContain(COMMAND));
+
+      nodes.retire(2);
+      elect(nodes, 1);
+
+      eventually(() -> assertThat(status(nodes)).contains("runs on no node", COMMAND));
+      nodes.output("service", "pause", "post");
+      assertThat(status(nodes)).doesNotContain(COMMAND);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Tag("medium")
+  void theLeaderNeedsNeitherTheServiceNorTheTools(boolean leaderHasTools) {
+    Post post = new Post(directory);
+    try (var nodes = new ShopNodes(directory, 2, Post.SERVICE)) {
+      addConsumer(nodes);
+      List<String> addresses = List.of(nodes.endpoints().split(","));
+      var config =
+          post.config("node-2")
+              .set("cluster.node_id", "2")
+              .set("cluster.initial_cluster", "1=" + addresses.get(0) + ",2=" + addresses.get(1))
+              .set("cluster.listen_address", addresses.get(1))
+              .set("monitoring.data_tools", "false")
+              .set("monitoring.service_tools", String.valueOf(leaderHasTools));
+      nodes.retire(1);
+      nodes.engines.remove(2).close();
+      nodes.engines.put(2, EmbeddedEngine.builder(config.build()).start());
+      elect(nodes, 2);
+      eventually(() -> assertThat(consumers(nodes)).contains("mail"));
+
+      nodes.output(REMOVE);
+
+      assertThat(consumers(nodes)).isBlank();
+    }
+  }
+
+  static final class Fields {}
+
+  @Test
+  @Tag("medium")
+  void aServiceWithPlainFieldsLosesItsConsumerToo() {
+    var service =
+        Service.of("post", Fields::new, Post.Mail.class)
+            .action(Post.Send.class, (_, it, context) -> context.publish(new Post.Mail(it.text())));
+    Post post = new Post(directory);
+    try (var replica = ServiceReplica.start(post.config("data").build(), service)) {
+      var mailed = new CompletableFuture<Object>();
+      replica.consume("mail", mailed::complete);
+      replica.submit(new Post.Send("first"));
+      mailed.join();
+      assertThat(post.run(REMOVE)).isEqualTo(ExitCode.REJECTED);
+    }
+    try (var replica = ServiceReplica.start(post.config("data").build(), service)) {
+      replica.submit(new Post.Send("second"));
+      post.run("service", "consumers", "post");
+      assertThat(post.shell.out).contains(COMMAND);
+
+      assertThat(post.run(REMOVE)).as(post.shell.err).isZero();
+
+      post.run("service", "consumers", "post");
+      assertThat(post.shell.out).doesNotContain("mail");
+    }
+  }
+}
