@@ -154,7 +154,7 @@ public final class KvStore implements KeyValueStore {
 
   @Override
   public int newestVersion() {
-    return RowSpace.INDEX_VERSION;
+    return RowSpace.ID_VERSION;
   }
 
   @Override

@@ -344,7 +344,7 @@ public final class RocksStore implements KeyValueStore {
 
   @Override
   public int newestVersion() {
-    return RowSpace.INDEX_VERSION;
+    return RowSpace.ID_VERSION;
   }
 
   @Override

@@ -29,7 +29,7 @@ record Blog(Table<Long, Article> articles) {
           .query(CountTagged.class, (blog, query) -> blog.articles.by(BY_TAG, query.tag()).count());
 
   void publish(Publish publish, Context<Void> context) {
-    articles.put(context.index(), publish.article()); // rejects a title that is taken
+    articles.insert(context.index(), publish.article()); // rejects a title that is taken
   }
 
   Page latest(Latest query) {

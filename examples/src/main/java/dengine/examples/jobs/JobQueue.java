@@ -86,7 +86,7 @@ record JobQueue(Table<Long, Job> ready, Table<Long, Job> taken, Cell<Long> lastI
   }
 
   private void offer(Job job, Context<JobEvent> context) {
-    ready.put(context.index(), job); // higher than that of any earlier command or timer
+    ready.insert(context.index(), job); // higher than that of any earlier command or timer
     context.publish(new Ready(job));
   }
 }

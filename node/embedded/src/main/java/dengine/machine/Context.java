@@ -13,8 +13,9 @@ import java.util.Optional;
 public interface Context<E> {
 
   /// In a service with tables, a number that is higher than that of every earlier command and
-  /// timer, so it can be an id or a fencing token. It has gaps. With plain fields, the index of the
-  /// log entry that is being applied, which timers may share with each other and with a command.
+  /// timer, so it can be an id or a fencing token. It has gaps, and skips the numbers in the keys
+  /// that an operator has imported or put. With plain fields, the index of the log entry that is
+  /// being applied, which timers may share with each other and with a command.
   long index();
 
   /// The time of day that the clocks of a majority of the nodes have reached, so one wrong clock

@@ -31,6 +31,19 @@ public interface Table<K, V> {
   /// Adds or replaces a row.
   void put(K key, V row);
 
+  /// Adds a row, and never replaces one.
+  ///
+  /// @throws CommandRejectedException with the code `duplicate_key` if a row has this key
+  default void insert(K key, V row) {
+    if (contains(key)) {
+      throw new CommandRejectedException(
+          "a row already has the key " + key,
+          CommandRejectedException.DUPLICATE_KEY,
+          Map.of("key", key));
+    }
+    put(key, row);
+  }
+
   /// Replaces a row with the result of a function, and returns the new row.
   ///
   /// @throws dengine.api.service.CommandRejectedException if there is no such row

@@ -53,6 +53,11 @@ record NodeRunnerHost(Node node, KeyValueStore store) implements RunnerHost {
   }
 
   @Override
+  public boolean skipsIds() {
+    return node.committedMembership().membership().version().stateMachine() >= RowSpace.ID_VERSION;
+  }
+
+  @Override
   public long incarnation() {
     return node.incarnation();
   }

@@ -33,6 +33,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -64,6 +65,7 @@ public final class DataCalls implements AutoCloseable {
   private final Consumer<String> warnings;
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private final Queue<ServiceToolCalls> idle = new ConcurrentLinkedQueue<>();
+  private final AtomicLong highestId = new AtomicLong();
   private volatile boolean aborted;
   private volatile boolean hadUnknownOutcome;
 
@@ -97,6 +99,12 @@ public final class DataCalls implements AutoCloseable {
             "values are checked only against the stored schema, because the leader does not have"
                 + " the application's classes for them");
       }
+      if (!response.hasHighestId() && response.getAdded() > 0) {
+        caveats.add(
+            "the leader runs release 0.6.0, whose context.index() may issue the ids in these keys"
+                + " again; if the application takes ids from it, upgrade the cluster first");
+      }
+      highestId.accumulateAndGet(response.getHighestId(), Math::max);
       caveats.stream().filter(warned::add).forEach(warnings);
     }
     return response;
@@ -118,6 +126,15 @@ public final class DataCalls implements AutoCloseable {
               : "CSV and flat JSON need a leader with a release after 0.6.0; upgrade the cluster");
     }
     return response.getTypesList();
+  }
+
+  /// Keeps the service from issuing the ids in the keys that [#check] has seen.
+  void reserveIds() {
+    if (highestId.get() > 0) {
+      var request =
+          ChangeRowsRequest.newBuilder().setService(target.service).setHighestId(highestId.get());
+      var _ = call(Kind.REPEATABLE, node -> node.changeRows(request.build()));
+    }
   }
 
   /// Changes a row, and does not retry once the outcome is unknown.

@@ -6,6 +6,7 @@ import dengine.proto.v1.CheckedRow;
 import dengine.proto.v1.RowFault;
 import dengine.tables.index.RowValues;
 import dengine.tables.index.StoredIndex;
+import dengine.tables.runner.KeyNumbers;
 import dengine.tables.state.CallIndexes;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexKeys;
@@ -34,6 +35,7 @@ final class RowEdit {
   private static final int MAX_READ_BYTES = 8 << 20;
 
   private final CallIndexes call;
+  private final KeyNumbers keys;
   private final boolean isDryRun;
   private final ChangeRowsResponse.Builder response = ChangeRowsResponse.newBuilder();
   private final Map<String, List<StoredIndex>> indexes = new HashMap<>();
@@ -42,8 +44,9 @@ final class RowEdit {
   private long reportBytes;
   private long readBytes;
 
-  RowEdit(CallIndexes call, boolean isDryRun) {
+  RowEdit(CallIndexes call, KeyNumbers keys, boolean isDryRun) {
     this.call = call;
+    this.keys = keys;
     this.isDryRun = isDryRun;
   }
 
@@ -92,6 +95,9 @@ final class RowEdit {
   }
 
   void write(EditedRow row) throws Fault {
+    if (row.value() != null && !row.table().isCell()) {
+      keys.add(row.table().keyParts(row.key()), row.old() == null);
+    }
     long before = call.rows().growth();
     if (row.isUnchanged()) {
       response.setUnchanged(response.getUnchanged() + 1);
@@ -142,6 +148,9 @@ final class RowEdit {
   }
 
   ChangeRowsResponse.Builder response() {
+    if (isDryRun) {
+      response.setHighestId(keys.highestSmall());
+    }
     CallRows.Counts counts = call.rows().counts();
     return response
         .setAdded((int) counts.added())

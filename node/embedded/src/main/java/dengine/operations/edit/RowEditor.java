@@ -8,6 +8,7 @@ import dengine.proto.v1.RowChange;
 import dengine.proto.v1.RowFault;
 import dengine.proto.v1.StoredType;
 import dengine.tables.runner.Editor;
+import dengine.tables.runner.KeyNumbers;
 import dengine.tables.schema.KeyFormat;
 import dengine.tables.schema.StateType;
 import dengine.tables.schema.TableType;
@@ -48,11 +49,14 @@ public final class RowEditor implements Editor {
   public Editor.Result edit(byte[] message, CallIndexes call) {
     try {
       ChangeRowsRequest request = ChangeRowsRequest.parseFrom(message);
+      var keys = new KeyNumbers();
+      keys.add(request.getHighestId(), false);
       ChangeRowsResponse response =
           request.getDryRun() && request.hasDescribeTable()
               ? describe(request.getDescribeTable())
-              : edit(request, call);
-      return new Editor.Result(response.toByteArray(), response.hasFault() || request.getDryRun());
+              : edit(request, call, keys);
+      return new Editor.Result(
+          response.toByteArray(), response.hasFault() || request.getDryRun(), keys);
     } catch (InvalidProtocolBufferException malformed) {
       throw new UncheckedIOException(malformed);
     }
@@ -76,8 +80,8 @@ public final class RowEditor implements Editor {
     return response.build();
   }
 
-  private ChangeRowsResponse edit(ChangeRowsRequest request, CallIndexes call) {
-    var edit = new RowEdit(call, request.getDryRun());
+  private ChangeRowsResponse edit(ChangeRowsRequest request, CallIndexes call, KeyNumbers keys) {
+    var edit = new RowEdit(call, keys, request.getDryRun());
     List<EditedRow> rows = new ArrayList<>();
     Map<String, StoredTable> named = new TreeMap<>();
     Function<String, StoredTable> find =

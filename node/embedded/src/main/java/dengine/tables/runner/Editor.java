@@ -12,7 +12,8 @@ public interface Editor {
   /// How an edit has ended.
   ///
   /// @param isVoid whether the writes must be discarded, as after a fault or a dry run
-  record Result(byte[] response, boolean isVoid) {}
+  /// @param keys of the rows that it puts, including unchanged ones
+  record Result(byte[] response, boolean isVoid, KeyNumbers keys) {}
 
   /// Creates the editor for a stored schema and the leader's release.
   interface Factory {

@@ -34,6 +34,11 @@ final class Epoch<S, E> {
 
   private static final long SPACE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  private static final String IDS_NEED_UPGRADE =
+      "a new key contains a number that context.index() would issue later as an id, and skipping"
+          + " it needs cluster version 3.8; upgrade all members, and run `dengine upgrade` if the"
+          + " upgrade is held back";
+
   /// How a call has ended.
   private sealed interface Ending {}
 
@@ -67,13 +72,10 @@ final class Epoch<S, E> {
   private final LeadingRelease release;
   private final CatalogRows indexes;
   private final Drops drops;
+  private final Ids ids;
 
   /// Null until an edit needs it, and after a drop.
   private @Nullable Editor editor;
-
-  /// The last value of `Context.index`. A batch has at most [Batch#MAX_CALLS] and an entry of its
-  /// own, so the values of earlier epochs are all lower than this one's first.
-  private long index;
 
   /// Alternates, so that neither kind of timer can starve the other.
   private boolean wallClockFirst;
@@ -98,8 +100,8 @@ final class Epoch<S, E> {
     this.rows = rows;
     this.id = id;
     this.clock = clock;
-    this.index = Math.multiplyExact(id, Batch.MAX_CALLS);
     this.header = Header.read(rows.layer);
+    this.ids = new Ids(rows, header, id);
     this.callers = new CallerRows(rows, header, parts.capacities().callers());
     this.timers = new TimerRows(rows, header);
     this.keys = new IdempotencyRows(rows, header, service, clock.atMost(clock.appliedAt()));
@@ -223,7 +225,7 @@ final class Epoch<S, E> {
       HandlerCall.Source source, long now, Consumer<@Nullable Overrun> onAbandoned) {
     wallClockFirst ^= source instanceof HandlerCall.OfTimer;
     var context =
-        new CallContext<>(service.types(), ++index, clock.atMost(now), header.timeOfDay, 1);
+        new CallContext<>(service.types(), ids.next(), clock.atMost(now), header.timeOfDay, 1);
     rows.open.calls++;
     CallIndexes own = indexes.begin(release.unknownFor(source));
     return new HandlerCall<>(service, source, own, context, now, onAbandoned);
@@ -283,8 +285,13 @@ final class Epoch<S, E> {
       String why = call.invalid.getMessage() + "; the leader may run an earlier release";
       return new Refused(new Reply.Rejected(Reply.Reason.INVALID, why));
     }
+    if (call.edited != null
+        && call.edited.keys().highestAdded > ids.last()
+        && !parts.host().skipsIds()) {
+      return new Refused(new Reply.Rejected(Reply.Reason.INVALID, IDS_NEED_UPGRADE));
+    }
     try {
-      return call.isVoid ? new Applied() : takeEffect(call, now);
+      return call.edited != null && call.edited.isVoid() ? new Applied() : takeEffect(call, now);
     } catch (TooLargeException tooLarge) {
       return new Thrown(tooLarge);
     }
@@ -346,7 +353,17 @@ final class Epoch<S, E> {
     }
     indexes.written(call.rows);
     events.forEach(feed::add);
+    if (call.edited != null) {
+      skipIds(call.edited.keys());
+    }
     return new Applied();
+  }
+
+  private void skipIds(KeyNumbers keys) {
+    ids.avoidLarge(keys);
+    if (parts.host().skipsIds()) {
+      ids.continueAbove(keys.highestSmall());
+    }
   }
 
   private List<RowBatch.Write> keyWrites(HandlerCall<S, E> call, Outcome outcome, long now) {

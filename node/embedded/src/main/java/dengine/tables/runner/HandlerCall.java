@@ -74,8 +74,8 @@ final class HandlerCall<S, E> implements Watchdog.Call {
   /// The result of a command that has succeeded.
   byte[] result = {};
 
-  /// Whether an edit has a result, but must have no effect.
-  boolean isVoid;
+  /// Set if an edit has run.
+  Editor.@Nullable Result edited;
 
   /// What a command has thrown, and its copy for other nodes.
   private @Nullable Throwable thrown;
@@ -169,9 +169,8 @@ final class HandlerCall<S, E> implements Watchdog.Call {
   }
 
   private void runEdit(OfEdit source) {
-    Editor.Result edited = source.editor.edit(source.changes.request(), indexes);
+    edited = source.editor.edit(source.changes.request(), indexes);
     result = edited.response();
-    isVoid = edited.isVoid();
   }
 
   private void runTimer(byte[] json) {

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// every node reads them. Not thread-safe.
 ///
 /// Format: `format:1 timeOfDay:8 evictedUpTo:8 callers:4 firstEvent:8 lastEvent:8 feedBytes:8
-/// feedIsFull:1 timers:8 timerBytes:8 failedTimers:8 keyBytes:8 consumers:4 (name position:8)...`
+/// feedIsFull:1 timers:8 timerBytes:8 failedTimers:8 keyBytes:8 consumers:4 (name position:8)...
+/// [idOffset:8]`
 public final class Header {
 
   private static final byte FORMAT = 1;
@@ -37,6 +38,9 @@ public final class Header {
   long failedTimers;
   long keyBytes;
   final TreeMap<String, Long> consumers = new TreeMap<>();
+
+  /// See [Ids]. It outlasts a drop of the service, and is stored unless it is 0.
+  long idOffset;
 
   private Header() {}
 
@@ -83,6 +87,7 @@ public final class Header {
     for (int count = in.readInt(); count > 0; count--) {
       consumers.put(in.readUTF(), in.readLong());
     }
+    idOffset = in.available() > 0 ? in.readLong() : 0;
   }
 
   byte[] encode() {
@@ -105,6 +110,9 @@ public final class Header {
             out.writeUTF(consumer.getKey());
             out.writeLong(consumer.getValue());
           }
+          if (idOffset != 0) {
+            out.writeLong(idOffset);
+          }
         });
   }
 
@@ -124,7 +132,7 @@ public final class Header {
   ///
   /// @throws IllegalStateException if the runner has a bug
   void check() {
-    if ((callers | feedBytes | timers | timerBytes | failedTimers | keyBytes) < 0
+    if ((callers | feedBytes | timers | timerBytes | failedTimers | keyBytes | idOffset) < 0
         || firstEvent < 1
         || failedTimers > timers
         || firstEvent > lastEvent + 1

@@ -45,6 +45,11 @@ public interface RunnerHost {
     return true;
   }
 
+  /// Whether every member would continue with the offset of [Ids].
+  default boolean skipsIds() {
+    return true;
+  }
+
   /// The random number of the node's data directory.
   default long incarnation() {
     return 0;

@@ -40,6 +40,16 @@ final class BoundTable<K, V> implements Table<K, V> {
   }
 
   @Override
+  public void insert(K key, V row) {
+    byte[] stored = table.key(key);
+    access.rows().requireWritable();
+    if (access.rows().get(stored) != null) {
+      throw rejection("already has a row", CommandRejectedException.DUPLICATE_KEY, key);
+    }
+    access.put(stored, row);
+  }
+
+  @Override
   public V update(K key, UnaryOperator<V> change) {
     return access.update(
         table.key(key),
@@ -67,9 +77,13 @@ final class BoundTable<K, V> implements Table<K, V> {
   }
 
   private CommandRejectedException noRow(K key) {
+    return rejection("has no row", CommandRejectedException.NO_ROW, key);
+  }
+
+  private CommandRejectedException rejection(String problem, String code, K key) {
     return new CommandRejectedException(
-        "%s has no row with the key %s".formatted(table.type().name(), key),
-        CommandRejectedException.NO_ROW,
+        "%s %s with the key %s".formatted(table.type().name(), problem, key),
+        code,
         Map.of("table", table.type().name(), "key", key));
   }
 

@@ -31,6 +31,9 @@ public final class Keys {
   /// `table`: its number of rows.
   public static final byte SIZE = 'n';
 
+  /// The ranges of large numbers that `Context.index` must skip.
+  public static final byte TAKEN_IDS = 'o';
+
   /// `table 0 key`: a row. A cell has no key.
   public static final byte ROW = 'r';
 

@@ -192,6 +192,11 @@ public final class StoredTable {
     }
   }
 
+  /// Decodes a valid key into a single value, or into a map with the components of a record.
+  public Object keyParts(byte[] key) {
+    return keys().layout.read(ByteBuffer.wrap(key));
+  }
+
   private static String undecodable(byte[] key) {
     return "{\"undecodable\":\"" + HexFormat.of().formatHex(key) + "\"}";
   }

@@ -22,6 +22,10 @@ public class CommandRejectedException extends RuntimeException {
   /// `key`.
   public static final String NO_ROW = "no_row";
 
+  /// The code with which a table rejects the insertion of a key that it already has. The details
+  /// are `table` and `key`.
+  public static final String DUPLICATE_KEY = "duplicate_key";
+
   /// The code with which a table rejects the cursor of a page.
   public static final String INVALID_CURSOR = "invalid_cursor";
 

@@ -16,7 +16,7 @@ public final class RowFormats {
 
   private RowFormats() {}
 
-  /// Returns the rows of a timer, of events, of a caller and of an idempotency key.
+  /// Returns the rows of a timer, of events, of a caller, of taken ids and of an idempotency key.
   public static List<Format> formats() {
     byte[] json = Format.utf8("{\"Due\":{}}");
     byte[] outcome = StoredOutcome.encode(new Outcome.Encoded(json));
@@ -27,6 +27,7 @@ public final class RowFormats {
             new Format('T', List.of(timer), row -> TimerRows.decode("id", row).failures() >= 0),
             new Format('E', List.of(events), row -> !FeedRows.decode(row).isEmpty()),
             new Format('C', List.of(caller(outcome)), row -> !CallerRows.results(row).isEmpty()),
+            new Format('O', List.of(new byte[16]), row -> !Ids.decode(row).isEmpty()),
             new Format('K', List.of(key), row -> IdempotencyRows.decode(row).fingerprint() != 0))
         .map(format -> format.declares(UncheckedIOException.class).allocates(256 << 10, 20))
         .toList();

@@ -76,6 +76,7 @@ final class DataToolsSimulationTest {
   @CsvSource({
     "SIZE_NOT_MAINTAINED, wrong size",
     "INDEX_NOT_MAINTAINED, wrong entries",
+    "ID_OFFSET_NOT_STORED, issued twice",
     "EDIT_PARTLY_LOST, went from",
     "DROP_LEAVES_KEYS, a drop has left rows",
     "DROP_IGNORED_BY_QUERIES, half a table",

@@ -77,6 +77,11 @@ public abstract class ForwardingHost implements RunnerHost {
   }
 
   @Override
+  public boolean skipsIds() {
+    return node.skipsIds();
+  }
+
+  @Override
   public boolean storesCodes() {
     return node.storesCodes();
   }

@@ -22,6 +22,8 @@ public enum DataToolsBug {
   SIZE_NOT_MAINTAINED,
   /// A batch without events does not delete index entries.
   INDEX_NOT_MAINTAINED,
+  /// A new runner does not learn which ids the imports have taken.
+  ID_OFFSET_NOT_STORED,
   /// An edit succeeds without its change of a row that exists.
   EDIT_PARTLY_LOST,
   /// The drop of a service does not delete its idempotency keys.
@@ -79,6 +81,10 @@ public enum DataToolsBug {
     }
 
     private byte[] written(byte kind, byte[] value) {
+      if (bug == ID_OFFSET_NOT_STORED && kind == Keys.HEADER && has(value, Depot.CONSUMER)) {
+        int name = new String(value, StandardCharsets.ISO_8859_1).indexOf(Depot.CONSUMER);
+        return Arrays.copyOf(value, name + Depot.CONSUMER.length() + Long.BYTES);
+      }
       return bug == TIMERS_IGNORE_PAUSE && kind == Keys.HEADER ? Header.paused(value) : value;
     }
 

@@ -52,7 +52,8 @@ final class Depot {
   /// @param id of the command, negated for its timer
   /// @param previous the stamp that the command has replaced; 0 for none
   /// @param tables the number of tables that the handler could read
-  record Ran(long id, long key, long previous, int tables) {}
+  /// @param index what `Context.index` has issued
+  record Ran(long id, long key, long previous, int tables, long index) {}
 
   enum Release {
     FULL,
@@ -93,13 +94,16 @@ final class Depot {
   private static <S extends State> Service<S, Ran> service(String name, Class<S> type, int tables) {
     return Service.transactional(name, type, Ran.class)
         .index(TableIndex.unique(KEPT, "code"))
-        .timer(Due.class, (state, due, context) -> context.publish(new Ran(-due.id, 0, 0, tables)))
+        .timer(
+            Due.class,
+            (state, due, context) ->
+                context.publish(new Ran(-due.id, 0, 0, tables, context.index())))
         .command(
             Stamp.class,
             (state, stamp, context) -> {
               long previous = state.items().get(stamp.key).map(Item::stamp).orElse(0L);
               state.items().put(stamp.key, Item.of(stamp.key, stamp.id));
-              context.publish(new Ran(stamp.id, stamp.key, previous, tables));
+              context.publish(new Ran(stamp.id, stamp.key, previous, tables, context.index()));
               if (setsTimer(stamp.id)) {
                 context.schedule("timer-" + stamp.id, Duration.ofMillis(300), new Due(stamp.id));
               }

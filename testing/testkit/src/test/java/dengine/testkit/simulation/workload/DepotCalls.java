@@ -185,7 +185,7 @@ final class DepotCalls {
 
   private void edit(DepotHistory history, long id, List<Change> wanted, Runnable next) {
     List<Change> changes = new ArrayList<>(wanted);
-    changes.add(new Change(Depot.KEPT, RECEIPTS + id, ANY, id));
+    changes.add(new Change(Depot.KEPT, RECEIPTS * id, ANY, id));
     history.stamps(Depot.KEPT).tailMap(RECEIPTS).keySet().stream()
         .limit(2)
         .forEach(old -> changes.add(new Change(Depot.KEPT, old, ANY, ABSENT)));

@@ -34,8 +34,8 @@ import java.util.stream.Stream;
 /// A batch has only the last write of each row. So a command is recognized by its event, and an
 /// edit by its *receipt*, a row that nothing else puts.
 final class DepotHistory {
-  /// The key of a receipt is this plus the id of its edit.
-  static final long RECEIPTS = 1000;
+  /// The key of a receipt is this times the id of its edit, which outpaces the service's own ids.
+  static final long RECEIPTS = 100_000;
 
   static final long ABSENT = 0;
   static final long ANY = -1;
@@ -71,6 +71,9 @@ final class DepotHistory {
   /// The last batch that has left the service paused, and the last that has not.
   private final Map<Boolean, Integer> lastPaused = new HashMap<>();
 
+  /// Of those that have been issued, or that earlier batches have stored in keys.
+  private long highestId;
+
   private Revision now;
   private int batches;
   private int lastServiceDrop;
@@ -92,6 +95,7 @@ final class DepotHistory {
     List<Write> writes = TablesBug.writesOf(batch);
     List<Change> changes = new ArrayList<>(editsIn(writes, before));
     changes.addAll(commandsIn(writes, before));
+    changes.forEach(change -> highestId = Math.max(highestId, change.key));
     for (String table : List.of(Depot.KEPT, Depot.REMOVED)) {
       checkTable(table, before, changes);
     }
@@ -131,10 +135,10 @@ final class DepotHistory {
     for (Write write : writes) {
       long key = write.key[0] == Keys.ROW ? keyOf(write) : 0;
       // A drop may delete a receipt in the batch that puts it.
-      if (key > RECEIPTS
+      if (key >= RECEIPTS
           && (write.value != null || !before.stamps.get(Depot.KEPT).containsKey(key))) {
-        tookEffect(key - RECEIPTS);
-        changes.addAll(edits.get(key - RECEIPTS));
+        tookEffect(key / RECEIPTS);
+        changes.addAll(edits.get(key / RECEIPTS));
       }
     }
     return changes;
@@ -153,7 +157,9 @@ final class DepotHistory {
       FeedEvent event = FeedRows.withIdsAfter(service, rows.reader(), last, 1).getFirst();
       check(eventNumbers.put(event.id(), last + 1) == null, "an event's id repeats");
       long[] fields = numbers(event.json());
-      var ran = new Depot.Ran(fields[0], fields[1], fields[2], (int) fields[3]);
+      var ran = new Depot.Ran(fields[0], fields[1], fields[2], (int) fields[3], fields[4]);
+      check(ran.index() > highestId, "an id may be issued twice: " + ran.index());
+      highestId = ran.index();
       check(
           !before.drops(ran.tables() == 2 ? Depot.REMOVED : Depot.KEPT),
           "a handler saw half a table");
