@@ -100,6 +100,7 @@
     <errorprone.version>2.50.0</errorprone.version>
     <googlejavaformat.version>1.35.0</googlejavaformat.version>
     <!-- 1.86 fails with the Netty 4.1 of Spring Boot 3.5. -->
+    <fastcsv.version>4.4.0</fastcsv.version>
     <grpc.version>1.83.1</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.annotations.version>2.19.0</jackson.annotations.version>
@@ -346,6 +347,11 @@
         <groupId>org.yaml</groupId>
         <artifactId>snakeyaml</artifactId>
         <version>${snakeyaml.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>de.siegmar</groupId>
+        <artifactId>fastcsv</artifactId>
+        <version>${fastcsv.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

@@ -32,7 +32,7 @@ public record ExportFile(Path path, String name, Bytes prefix, @Nullable Encodin
   ///
   /// @throws CommandException if the file is compressed
   public boolean isText() throws IOException {
-    return JsonText.isText(path, name);
+    return InputText.isText(path, name);
   }
 
   /// Checks the whole file, and returns the number of selected keys.
@@ -63,14 +63,16 @@ public record ExportFile(Path path, String name, Bytes prefix, @Nullable Encodin
         };
     try (InputStream in = Files.newInputStream(path)) {
       parse(
-          new JsonText(in, ", and use key_base64 or value_base64 for binary data"), once, warnings);
+          new InputText(in, ", and use key_base64 or value_base64 for binary data"),
+          once,
+          warnings);
       return seen.size();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + name + ": " + PathCheck.reason(e), e);
     }
   }
 
-  private void parse(JsonText text, Consumer<KeyRecord> action, Consumer<String> warnings)
+  private void parse(InputText text, Consumer<KeyRecord> action, Consumer<String> warnings)
       throws IOException {
     KeyDocuments documents = new KeyDocuments(text, prefix, encoding, action);
     try {
@@ -104,7 +106,7 @@ public record ExportFile(Path path, String name, Bytes prefix, @Nullable Encodin
     }
   }
 
-  private CommandException invalid(JsonText text, String problem) {
+  private CommandException invalid(InputText text, String problem) {
     return new CommandException(
         ExitCode.NODE_STOPPED, name + ", line " + text.line() + ": " + problem);
   }

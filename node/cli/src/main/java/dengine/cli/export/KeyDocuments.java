@@ -40,7 +40,7 @@ final class KeyDocuments {
   /// A truncated list, and the key at which the following list must start to continue it.
   private record Gap(long line, long size, Bytes from) {}
 
-  private final JsonText text;
+  private final InputText text;
   private final Bytes prefix;
   private final @Nullable Encoding chosen;
   private final Consumer<KeyRecord> action;
@@ -53,7 +53,8 @@ final class KeyDocuments {
 
   /// @param chosen the encoding of keys that declare none; null if the user has not chosen one
   /// @param action receives the keys that have the prefix
-  KeyDocuments(JsonText text, Bytes prefix, @Nullable Encoding chosen, Consumer<KeyRecord> action) {
+  KeyDocuments(
+      InputText text, Bytes prefix, @Nullable Encoding chosen, Consumer<KeyRecord> action) {
     this.text = text;
     this.prefix = prefix;
     this.chosen = chosen;

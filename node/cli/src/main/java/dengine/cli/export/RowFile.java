@@ -2,11 +2,9 @@ package dengine.cli.export;
 
 import static dengine.cli.export.JsonFields.require;
 
-import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.gson.stream.JsonWriter;
-import com.google.gson.stream.MalformedJsonException;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.proto.v1.RowChange;
@@ -24,67 +22,34 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param name what messages call the file
 /// @param table selects the rows to read, and is the table of rows that name none; null for all
-public record RowFile(Path path, String name, @Nullable String table) {
+public record RowFile(Path path, String name, @Nullable String table) implements RowSource {
   private static final List<String> FIELDS = List.of("table", "key", "value", "conversions");
-  private static final int MAX_DEPTH = 2000;
+  private static final String FLAT = ". For CSV or flat JSON, pass --table and --key-columns";
   private static final String EXPECTED =
-      "expected a JSON object with a table, a key and a value, as 'service export' writes it";
+      "expected a JSON object with a table, a key and a value, as 'service export' writes it"
+          + FLAT;
 
-  /// Passes each selected row to `action`, with the line on which it starts. No row is a deletion.
-  ///
-  /// @throws CommandException at the first line that is not a row
+  @Override
   public void forEach(ObjLongConsumer<RowChange> action) throws IOException {
-    if (!JsonText.isText(path, name)) {
+    if (!InputText.isTableText(path, name)) {
       throw new CommandException(
           ExitCode.NODE_STOPPED,
           name + " is not JSON. If it is a backup, extract its rows with 'service export'");
     }
     try (InputStream in = Files.newInputStream(path)) {
-      JsonText text = new JsonText(in, "");
-      try {
-        documents(text, action);
-      } catch (IllegalArgumentException | MalformedJsonException | EOFException e) {
-        throw invalid(text, text.line(), e);
-      }
+      InputText text = new InputText(in, "");
+      new JsonRows(this, text, EXPECTED)
+          .forEach(
+              (json, line) -> {
+                RowChange row = parse(text, json);
+                if (table == null || table.equals(row.getTable())) {
+                  action.accept(row, line);
+                }
+              });
     }
   }
 
-  private void documents(JsonText text, ObjLongConsumer<RowChange> action) throws IOException {
-    for (int first = text.nextDocument(); first >= 0; first = text.nextDocument()) {
-      require(first == '{' || first == '[', EXPECTED);
-      JsonReader json = new JsonReader(text);
-      // STRICT rejects the escape of an unpaired surrogate, which a stored string may have.
-      json.setStrictness(Strictness.LEGACY_STRICT);
-      json.setNestingLimit(MAX_DEPTH);
-      if (first == '{') {
-        row(text, json, action);
-      } else {
-        json.beginArray();
-        while (json.hasNext()) {
-          row(text, json, action);
-        }
-        json.endArray();
-      }
-    }
-  }
-
-  private void row(JsonText text, JsonReader json, ObjLongConsumer<RowChange> action)
-      throws IOException {
-    text.startObject();
-    require(json.peek() == JsonToken.BEGIN_OBJECT, EXPECTED);
-    long line = text.line();
-    RowChange row;
-    try {
-      row = parse(text, json);
-    } catch (IllegalArgumentException | MalformedJsonException | EOFException e) {
-      throw invalid(text, line, e);
-    }
-    if (table == null || table.equals(row.getTable())) {
-      action.accept(row, line);
-    }
-  }
-
-  private RowChange parse(JsonText text, JsonReader json) throws IOException {
+  private RowChange parse(InputText text, JsonReader json) throws IOException {
     RowChange.Builder row = RowChange.newBuilder();
     JsonFields fields = new JsonFields();
     json.beginObject();
@@ -103,7 +68,11 @@ public record RowFile(Path path, String name, @Nullable String table) {
       }
     }
     json.endObject();
-    fields.requireOnly(FIELDS);
+    try {
+      fields.requireOnly(FIELDS);
+    } catch (IllegalArgumentException unknown) {
+      throw new IllegalArgumentException(unknown.getMessage() + FLAT, unknown);
+    }
     fields.requireString("table");
     require(fields.has("table") || table != null, "table is missing; add it, or pass --table");
     require(!row.getKey().isEmpty(), "key is missing; that of a cell is null");
@@ -116,7 +85,7 @@ public record RowFile(Path path, String name, @Nullable String table) {
   }
 
   /// Keeps the digits of numbers, and repeated fields, for the server to check.
-  private static String copy(JsonText source, JsonReader json) throws IOException {
+  private static String copy(InputText source, JsonReader json) throws IOException {
     StringWriter text = new StringWriter();
     JsonWriter out = new JsonWriter(text);
     int depth = 0;
@@ -156,30 +125,6 @@ public record RowFile(Path path, String name, @Nullable String table) {
       }
       require(source.line() == line, "the line ends in the middle of a string");
     } while (depth > 0);
-    return escapeLoneSurrogates(text.toString());
-  }
-
-  /// UTF-8 would turn them into question marks.
-  private static String escapeLoneSurrogates(String json) {
-    StringBuilder escaped = new StringBuilder(json.length());
-    for (int at = 0; at < json.length(); ) {
-      int next = json.codePointAt(at);
-      at += Character.charCount(next);
-      if (next >= Character.MIN_SURROGATE && next <= Character.MAX_SURROGATE) {
-        escaped.append("\\u").append(Integer.toHexString(next));
-      } else {
-        escaped.appendCodePoint(next);
-      }
-    }
-    return escaped.toString();
-  }
-
-  /// A truncated line may be noticed only on the next one, so the message names both.
-  private CommandException invalid(JsonText text, long start, Exception cause) {
-    String lines = start == text.line() ? "line " + start : "lines " + start + " to " + text.line();
-    String problem =
-        cause instanceof IllegalArgumentException ? cause.getMessage() : text.syntaxProblem();
-    return new CommandException(
-        ExitCode.NODE_STOPPED, "%s, %s: %s. Nothing was changed".formatted(name, lines, problem));
+    return JsonRows.escapeLoneSurrogates(text.toString());
   }
 }

@@ -2,7 +2,7 @@ package dengine.cli.rows;
 
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
-import dengine.cli.export.RowFile;
+import dengine.cli.export.RowSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.FileTime;
@@ -51,7 +51,7 @@ public final class RowImport implements AutoCloseable {
   ///
   /// @param conversions of the rows that do not state theirs
   /// @throws CommandException if the file cannot be imported
-  public Counts check(RowFile file, @Nullable Integer conversions, boolean allowsLossy)
+  public Counts check(RowSource file, @Nullable Integer conversions, boolean allowsLossy)
       throws IOException {
     long size = Files.size(file.path());
     FileTime modified = Files.getLastModifiedTime(file.path());

@@ -59,7 +59,7 @@ abstract class DataCommand extends ToolCommand {
     }
   }
 
-  private void warn(String warning) {
+  final void warn(String warning) {
     context.report("warning: " + text(warning));
   }
 }

@@ -3,6 +3,7 @@ package dengine.cli.service;
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
+import dengine.cli.export.JsonRows;
 import dengine.cli.output.Json;
 import dengine.proto.v1.ExportedRows;
 import dengine.proto.v1.ReadRowsRequest;
@@ -116,7 +117,7 @@ final class ExportLines {
   }
 
   void breakOff() {
-    context.out().println(" THE EXPORT BROKE OFF HERE");
+    context.out().println(" " + JsonRows.BROKEN_OFF);
     if (!context.out().checkError()) {
       context.report(
           "the export is incomplete, and its last line is not valid JSON. Run it again, or take a"

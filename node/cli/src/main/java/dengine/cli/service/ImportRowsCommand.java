@@ -6,6 +6,10 @@ import dengine.cli.context.InputFiles;
 import dengine.cli.context.PathCheck;
 import dengine.cli.context.SignalHandling;
 import dengine.cli.export.RowFile;
+import dengine.cli.export.RowSource;
+import dengine.cli.flat.FlatFile;
+import dengine.cli.flat.FlatOptions;
+import dengine.cli.flat.FlatTable;
 import dengine.cli.output.Json;
 import dengine.cli.rows.DataCalls;
 import dengine.cli.rows.RowImport;
@@ -16,14 +20,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// Imports the rows of an export.
+/// Imports the rows of an export, or of a table from another system.
 @Command(
     name = "import",
     description = {
-      "Import rows from the JSON that `service export` writes. No row is deleted.",
+      "Import rows from CSV, flat JSON or the output of `service export`. No row is deleted.",
+      "CSV and flat JSON need --table and --key-columns.",
       "The whole file is checked first, so a bad line changes nothing. If stored rows differ from"
           + " the file, choose --replace or --skip-existing. An interrupted import"
           + " can be repeated.",
@@ -43,6 +49,8 @@ final class ImportRowsCommand extends DataCommand {
       description = "Import only this table. Rows that name no table belong to it.")
   @Nullable String table;
 
+  @Mixin FlatOptions flat = new FlatOptions();
+
   @Option(names = "--replace", description = "Overwrite stored rows that differ, even newer ones.")
   boolean replace;
 
@@ -57,7 +65,9 @@ final class ImportRowsCommand extends DataCommand {
 
   @Option(
       names = "--allow-lossy",
-      description = "Let --replace round stored numbers and times, and add nulls to maps.")
+      description =
+          "Let --replace round stored numbers and times, and add nulls to maps."
+              + " In CSV, accept values such as 1.23E+15.")
   boolean allowLossy;
 
   @Option(names = "--allow-missing-fields", description = MISSING_FIELDS)
@@ -86,13 +96,24 @@ final class ImportRowsCommand extends DataCommand {
     Path path = InputFiles.of(context).seekable(file);
     PathCheck.file(path, "file");
     try (var rows = new RowImport(calls, existing, context.environment(), this::report)) {
-      RowImport.Counts planned =
-          rows.check(new RowFile(path, name, table), conversions, allowLossy);
+      RowImport.Counts planned = rows.check(source(path, name, calls), conversions, allowLossy);
 
       return dryRun
           ? print(planned)
           : SignalHandling.interrupting(ExitCode.NEGATIVE, () -> write(rows));
     }
+  }
+
+  private RowSource source(Path path, String name, DataCalls calls) {
+    if (!flat.isChosen()) {
+      return new RowFile(path, name, table);
+    }
+    if (table == null) {
+      throw CommandException.usage("--key-columns needs --table");
+    }
+    var target =
+        new FlatTable(table, calls.typesOf(table), conversions, allowMissingFields, allowLossy);
+    return new FlatFile(path, name, target, flat, this::warn);
   }
 
   /// Reports a failure itself, because after a signal the process ends as soon as this returns.

@@ -46,7 +46,7 @@ final class JsonLineTest {
 
   private static List<KeyRecord> parse(String line) throws IOException {
     List<KeyRecord> records = new ArrayList<>();
-    JsonText text = new JsonText(new ByteArrayInputStream(Bytes.of(line).toByteArray()), "");
+    InputText text = new InputText(new ByteArrayInputStream(Bytes.of(line).toByteArray()), "");
     new KeyDocuments(text, Bytes.EMPTY, null, records::add).read();
     return records;
   }

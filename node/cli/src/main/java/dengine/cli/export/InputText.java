@@ -16,14 +16,23 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/// Decodes a sequence of JSON documents, and counts its lines. Not thread-safe.
+/// Decodes CSV or a sequence of JSON documents, and counts its lines. Not thread-safe.
 ///
-/// A strict parser reads only one document. Each read therefore stops after a closing bracket or a
+/// A strict JSON parser reads only one document. Each read therefore stops after a closing bracket
+// or a
 /// line, so that the parser never buffers the next document, and an error has the right line.
-final class JsonText extends Reader {
+public final class InputText extends Reader {
   private static final int BUFFER_SIZE = 8192;
   private static final int SNIFFED_BYTES = 64;
+
+  /// The start of an .xls file, or of a ZIP archive with the entries of .xlsx, .ods or .numbers.
+  private static final Pattern WORKBOOK =
+      Pattern.compile(
+          "(?s)\\xd0\\xcf\\x11\\xe0|PK\\x03\\x04.*(?:Content_Types|_rels/|docProps/|xl/"
+              + "|opendocument|\\.iwa)");
 
   /// Fits the largest possible value in Base64.
   private static final int MAX_OBJECT_CHARS = 2 * Limits.LONGEST_VALUE;
@@ -40,11 +49,17 @@ final class JsonText extends Reader {
   private boolean truncated;
 
   /// @param binaryAdvice ends the message about an invalid byte
-  JsonText(InputStream in, String binaryAdvice) throws IOException {
+  InputText(InputStream in, String binaryAdvice) throws IOException {
+    this(in, null, binaryAdvice);
+  }
+
+  /// Decodes a stream in a given encoding, or else in the Unicode encoding that its start implies.
+  public InputText(InputStream in, @Nullable Charset charset, String binaryAdvice)
+      throws IOException {
     this.binaryAdvice = binaryAdvice;
     this.in = in;
     byte[] start = in.readNBytes(4);
-    decoder = TextFile.charset(start).newDecoder();
+    decoder = (charset == null ? TextFile.charset(start) : charset).newDecoder();
     bytes.put(start);
   }
 
@@ -66,12 +81,35 @@ final class JsonText extends Reader {
     }
   }
 
+  /// Whether a file that should contain a table starts like text.
+  ///
+  /// @throws CommandException if the file is a workbook, or is compressed
+  public static boolean isTableText(Path path, String name) throws IOException {
+    try (InputStream in = Files.newInputStream(path)) {
+      String start = new String(in.readNBytes(BUFFER_SIZE), StandardCharsets.ISO_8859_1);
+      if (WORKBOOK.matcher(start).lookingAt()
+          || (start.startsWith("PK\3\4") && name.matches("(?i).*\\.(xls.|ods)"))) {
+        throw new CommandException(
+            ExitCode.NODE_STOPPED,
+            name + " is a workbook; save it as CSV (UTF-8), with one file for each sheet");
+      }
+    }
+    return isText(path, name);
+  }
+
+  /// Skips a byte order mark, if one is next.
+  public void skipByteOrderMark() throws IOException {
+    if (fill() && chars.charAt(0) == '\uFEFF') {
+      chars.get();
+    }
+  }
+
   Charset charset() {
     return decoder.charset();
   }
 
   /// The line of the last character that was read.
-  long line() {
+  public long line() {
     return line;
   }
 
@@ -87,14 +125,14 @@ final class JsonText extends Reader {
         : "not valid JSON";
   }
 
-  /// Restarts the size limit, which applies to each key of a list.
-  void startObject() {
+  /// Restarts the size limit, which applies to each key or row.
+  public void startObject() {
     objectChars = 0;
   }
 
   /// Skips whitespace and byte-order marks. Returns the first character of the next document
   /// without consuming it, or -1 at the end.
-  int nextDocument() throws IOException {
+  public int nextDocument() throws IOException {
     while (fill()) {
       char next = take();
       if (next != '\uFEFF' && !Character.isWhitespace(next)) {

@@ -1,0 +1,89 @@
+package dengine.cli.flat;
+
+import com.google.gson.stream.JsonReader;
+import dengine.cli.export.InputText;
+import dengine.cli.export.JsonRows;
+import dengine.cli.export.RowSource;
+import dengine.proto.v1.RowChange;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the rows of one table from CSV, or from JSON objects with a field for each column.
+///
+/// @param warnings receives what the user should verify, such as a skipped title
+public record FlatFile(
+    Path path, String name, FlatTable target, FlatOptions options, Consumer<String> warnings)
+    implements RowSource {
+
+  @Override
+  public String table() {
+    return target.name;
+  }
+
+  @Override
+  public void forEach(ObjLongConsumer<RowChange> action) throws IOException {
+    if (!InputText.isTableText(path, name)) {
+      throw invalid("at its start", "found a zero byte, so the file is not text; save it as CSV");
+    }
+    if (isJson()) {
+      try (InputText text = open()) {
+        new JsonRows(this, text, "expected a JSON object with a field for each column")
+            .forEach(new ObjectParser(this, action));
+      }
+    } else {
+      new CsvRows(this, CsvHeader.find(this)).forEach(action);
+    }
+  }
+
+  InputText open() throws IOException {
+    return new InputText(
+        Files.newInputStream(path),
+        options.charset,
+        ", or pass its encoding, such as --charset windows-1252");
+  }
+
+  /// The title of a CSV file may start with a bracket too.
+  private boolean isJson() throws IOException {
+    try (InputText text = open()) {
+      try {
+        int first = text.nextDocument();
+        return first < 0
+            || first == '{'
+            || (text.read() == '[' && "{[]".indexOf(text.nextDocument()) >= 0);
+      } catch (IllegalArgumentException undecodable) {
+        throw invalid("line " + text.line(), undecodable.getMessage());
+      }
+    }
+  }
+
+  /// Assigns the columns again only if an object has other fields than the one before it.
+  private static final class ObjectParser implements JsonRows.Parser {
+    private final FlatFile file;
+    private final ObjLongConsumer<RowChange> action;
+    private @Nullable Columns columns;
+
+    ObjectParser(FlatFile file, ObjLongConsumer<RowChange> action) {
+      this.file = file;
+      this.action = action;
+    }
+
+    @Override
+    public void parse(JsonReader json, long line) throws IOException {
+      Map<String, @Nullable Object> fields = JsonTree.object(json);
+      List<String> names = List.copyOf(fields.keySet());
+      if (columns == null || !columns.names().equals(names)) {
+        columns = new Columns(file, names, line);
+      }
+      if (!columns.unnamed().isEmpty()) {
+        throw columns.unnamedValue(line, columns.unnamed().getFirst());
+      }
+      action.accept(columns.row(line, (column, _) -> fields.get(names.get(column))), line);
+    }
+  }
+}

@@ -1,0 +1,190 @@
+package dengine.cli.service;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.machine.Service;
+import dengine.machine.Table;
+import java.math.BigDecimal;
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.Period;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Imports of CSV and flat JSON into a real node. Single quotes stand for double quotes.
+@Timeout(240)
+final class FlatImportTest {
+  enum Size {
+    EXTRA_LARGE
+  }
+
+  record Item(String fullName, BigDecimal price, Instant soldAt) {}
+
+  record Slot(String shelf, int position) {}
+
+  record Tree(Size boxSize, List<Tree> children) {}
+
+  record Box(
+      int position,
+      boolean open,
+      List<String> tags,
+      byte[] code,
+      Map<String, Tree> trees,
+      Period age,
+      LocalDate day) {}
+
+  record State(Table<Long, Item> items, Table<Slot, Box> boxes, Table<String, String> notes) {}
+
+  private static final String ITEMS = "--table items --key-columns id";
+  private static final String NOTES = "--table notes --key-columns id";
+  private static final String HEADER = "id,full_name,price,sold_at\n";
+  private static final String CLEAN = HEADER + "1,Zoë,19.90,2027-02-01 10:15:00+01\n2,'',1.125,\n";
+
+  @TempDir Path directory;
+  private ShopNodes nodes;
+
+  @BeforeEach
+  void start() {
+    nodes =
+        new ShopNodes(
+            directory,
+            1,
+            Service.transactional("shop", State.class),
+            "monitoring.data_tools",
+            "true");
+    ShopNodes.eventually(
+        () -> nodes.output("service", "put", "shop", "notes", "a", "\"\"", "--dry-run"));
+  }
+
+  @AfterEach
+  void stop() {
+    nodes.close();
+  }
+
+  private void imports(String text, Charset charset, String options, String printed) {
+    nodes.shell.input = text.replace('\'', '"').getBytes(charset);
+    int code = nodes.run(("service import shop - -o json " + options).strip().split(" ", -1));
+    assertThat((nodes.shell.out + nodes.shell.err).replace('"', '\'')).as(text).contains(printed);
+    assertThat(code == 0).isEqualTo(nodes.shell.out.contains("added"));
+  }
+
+  private void imports(String text, String options, String printed) {
+    imports(text, UTF_8, options, printed);
+  }
+
+  private String stored() {
+    return nodes.output("service", "export", "shop").replace('"', '\'');
+  }
+
+  @Test
+  void fieldsAreConvertedToTheStoredTypes() {
+    imports(
+        "position,rack,open,tags,code,trees,age,day\n"
+            + "3,007,t,'{a,''b,c'',NULL}',\\x00ff,"
+            + "'{''a_b'':{''box_size'':null,''children'':"
+            + "[{''box_size'':''extra large'',''children'':[]}]}}',1 year 2 mons,2027/2/1\n",
+        "--table boxes --key-columns position,rack",
+        "'added':1");
+    imports("id,text\n'',''\nb,' two\r\nlines'\n", NOTES, "'added':2");
+
+    assertThat(stored())
+        .contains(
+            "'key':{'shelf':'007','position':3},'value':{'position':3,'open':true,",
+            "'tags':['a','b,c',null],'code':'AP8=','trees':{'a_b':{'boxSize':null,",
+            "[{'boxSize':'EXTRA_LARGE','children':[]}]}},'age':'P1Y2M','day':'2027-02-01'}",
+            "'key':'','value':''",
+            "'key':'b','value':' two\\r\\nlines'");
+  }
+
+  @Test
+  @Tag("medium")
+  void filesAsPeopleSaveThemGiveTheSameRows() {
+    String same = "'added':0,'replaced':0,'unchanged':2";
+    String json =
+        "{'id':1,'full_name':'Zoë','price':19.9,'sold_at':'2027-02-01T09:15:00+00:00'}\n"
+            + "{'ID':2,'price':1.125,'FullName':'','sold_at':null}";
+    imports(CLEAN, ITEMS, "'added':2");
+
+    for (String text :
+        List.of(
+            "\uFEFF" + CLEAN.replace("\n", "\r\n,,,\r\n\r\n"),
+            CLEAN.replace(',', '\t').replace('\n', '\r'),
+            CLEAN.replace(',', ';').replace('.', ','),
+            CLEAN.replace(',', ';').replace("id;full_name", "'ID';'Full\nName'"),
+            CLEAN.replace(",", ", "),
+            CLEAN.replace("\n", ",,\n"),
+            CLEAN.replace("19.90", "1.990E+01"),
+            "sep=#\n" + CLEAN.replace(',', '#'),
+            "[Draft] Items, March\nID,,,\n\n" + CLEAN,
+            json,
+            "[" + json.replace("\n", ", \n ") + "]")) {
+      imports(text, ITEMS, same);
+    }
+    imports(CLEAN, UTF_16, ITEMS, same);
+    imports(CLEAN, ISO_8859_1, ITEMS + " --charset windows-1252", same);
+    imports(CLEAN.replace("+01", ""), ITEMS + " --time-zone Europe/Paris", same);
+    imports(CLEAN.replace("''", ""), ITEMS + " --null NULL", same);
+    imports(CLEAN.replace("\n", ",x\n"), ITEMS + " --ignore-columns X", same);
+    imports("Items\n" + CLEAN, ITEMS, "line 1: skipped the title 'Items'");
+    imports(HEADER + "3,,'1,234',", ITEMS + " --decimal-mark point", "'added':1");
+    assertThat(stored())
+        .contains(
+            "{'fullName':'Zoë','price':19.90,'soldAt':'2027-02-01T09:15:00Z'}",
+            "{'fullName':'','price':1.125,'soldAt':null}",
+            "{'fullName':null,'price':1234,");
+  }
+
+  @Test
+  @Tag("medium")
+  void anAmbiguousFieldIsNamedAndChangesNothing() {
+    imports(CLEAN + "3,,,01/02/2027", ITEMS, "line 4, column 4 ('sold_at'): '01/02/2027' has an");
+    imports(CLEAN + "3,,,2027-02-01 10:15", ITEMS, "--time-zone");
+    imports(CLEAN + "3,,,2027-10-31 02:30", ITEMS + " --time-zone CET", "clocks change");
+    imports(CLEAN + "3,,'1,234',", ITEMS, "line 4, column 3 ('price'): '1,234' is ambiguous");
+    imports(HEADER.replace(',', ';') + "3;;1.234;", ITEMS, "'1.234' is ambiguous");
+    imports(CLEAN + "3.000,,,", ITEMS, "'3.000' is ambiguous");
+    imports(CLEAN + "1.23E+15,,,", ITEMS, "a spreadsheet has rounded");
+    imports(CLEAN + "3,\\N,,", ITEMS, "--null");
+    imports(CLEAN + ",a,,", ITEMS, "line 4, column 1 ('id'): the value is missing");
+    imports("id\ttext\na\tb\\nc", NOTES, "text format");
+    imports("{'id':7,'text':''}", NOTES, "expected a string");
+
+    assertThat(stored()).isEmpty();
+  }
+
+  @Test
+  @Tag("medium")
+  void aMalformedFileIsExplainedAndChangesNothing() {
+    imports(CLEAN + "3,a,19,90,", ITEMS, "line 4, column 5: the header has 4 fields");
+    imports("id,text\na,'open\nb,c\n", NOTES, "line 2, column 2: the field has no closing");
+    imports("id, text\na, 'open\nb, c\n", NOTES, "line 2, column 2: the field has no closing");
+    imports("id,text\na,b\nid,text\n", NOTES, "line 3: it repeats the header");
+    imports("id,text,\na,b,c\n", NOTES, "column 3 (''): the column has no name");
+    imports("3,,,\n" + CLEAN, ITEMS, "line 1: this may be a row");
+    imports("a,b\nid,text\nc,d", NOTES, "line 1: this may be a row");
+    imports(CLEAN.replace(HEADER, ""), ITEMS, "found no header");
+    imports(CLEAN.replace("price", "cost"), ITEMS, "--ignore-columns 'cost'");
+    imports(CLEAN.replace("price", "FullName"), ITEMS, "it repeats column 2");
+    imports("id,price\n1,2", ITEMS, "[fullName, soldAt] are missing");
+    imports("{'id':'a','id':'b'}", NOTES, "'id' appears twice");
+    imports(CLEAN, ISO_8859_1, ITEMS, "line 2: not valid UTF-8");
+    imports(CLEAN, "", "pass --table and --key-columns");
+    imports(CLEAN, "--table item --key-columns id", "no such table");
+    imports("PK\3\4[Content_Types].xml", "", "save it as CSV");
+    imports("\320\317\21\340", ISO_8859_1, ITEMS, "save it as CSV");
+    imports("{'table':'notes','key':'a','value':'b' THE EXPORT BROKE OFF HERE\n", "", "broke off");
+
+    assertThat(stored()).isEmpty();
+  }
+}
