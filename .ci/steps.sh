@@ -217,6 +217,17 @@ runbooks() {
   testing/deployments/check-runbooks
 }
 
+# The manual's procedure for moving tables from PostgreSQL, with a server that the check starts.
+from-postgres() {
+  local initdb='/usr/lib/postgresql/*/bin/initdb'
+  if ! command -v initdb >/dev/null; then
+    compgen -G "$initdb" >/dev/null || apt_install --no-install-recommends postgresql || skip "no PostgreSQL"
+    PATH=$(dirname "$(compgen -G "$initdb" | sort -V | tail -n 1)"):$PATH
+  fi
+  PATH=$PWD/bin:$PATH
+  run_tests postgres <<<node/cli/src/test/java/dengine/cli/service/PostgresRunbookCheck.java
+}
+
 # The embedded example, the test kit and a failover on a JDK for Windows, under Wine.
 windows() {
   provide_archive
