@@ -22,6 +22,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.jetbrains.annotations.ApiStatus;
 
 /// Stores a node's data in the files of one directory: `LOCK`, `IDENTITY`, the log's files
 /// `log-….seg`, the snapshots `snapshot-….snap` and their parts `part-…`. Other files are left
@@ -72,6 +73,16 @@ public final class FileStorageEngine implements StorageEngine {
         .ifPresent(
             cut -> LOGGER.log(System.Logger.Level.WARNING, "recovery truncated an {0}", cut));
     return engine;
+  }
+
+  /// The random identity of the cluster that a directory belongs to; 0 if it has none yet.
+  ///
+  /// @throws StorageException when the identity is missing or corrupt
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public static long clusterIdentity(Path directory, StorageOptions options) {
+    return IdentityFile.read(options.disk(), directory).clusterIdentity();
   }
 
   /// The node that a directory belongs to; empty if the directory is new. Reads the identity only,

@@ -386,7 +386,8 @@ public final class FileSnapshotStore
     try {
       List<Path> files = disk.list(candidate);
       return files.contains(candidate.resolve("STATE"))
-          || files.contains(candidate.resolve("IDENTITY"));
+          || files.contains(candidate.resolve("IDENTITY"))
+          || files.contains(candidate.resolve("IDENTITY.recovered"));
     } catch (IOException noDirectory) {
       return false;
     }

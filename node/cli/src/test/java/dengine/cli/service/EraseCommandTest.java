@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dengine.api.Bytes;
 import dengine.api.QuotaExceededException;
 import dengine.api.service.Command;
+import dengine.api.service.ServiceClient;
 import dengine.cli.Shell;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.GrpcConnector;
@@ -25,9 +26,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -201,6 +204,71 @@ final class EraseCommandTest {
       assertThat(nodes.output("erase", "--accept-data-loss"))
           .contains("the retired service shop", "shop keeps the payloads")
           .doesNotContain("site");
+    }
+  }
+
+  @Test
+  @Tag("medium")
+  void copiesNextToTheDataDirectoryAreReportedButOtherNodesAreNot() throws IOException {
+    for (String name : List.of("node-1.1798761600", "rescued", "fenced", "node-10")) {
+      EmbeddedEngine.start(directory.resolve(name)).close();
+    }
+    Files.move(
+        directory.resolve("fenced/IDENTITY"), directory.resolve("fenced/IDENTITY.recovered"));
+    Files.createFile(Files.createDirectory(directory.resolve("state")).resolve("STATE"));
+    Files.createFile(directory.resolve("snapshot-7-1.snap"));
+    Files.createDirectory(directory.resolve("node-1.logs"));
+    try (var _ = EmbeddedEngine.start(directory.resolve("node-1.live"));
+        var nodes = new ShopNodes(directory, 3, TOOLS, "true")) {
+      nodes.engines.remove(3).close();
+      Path twin = Files.createDirectory(directory.resolve("friday"));
+      for (String file : List.of("IDENTITY", "LOCK", "log-00000000000000000001.seg")) {
+        Files.createLink(twin.resolve(file), directory.resolve("node-1").resolve(file));
+      }
+
+      assertThat(nodes.run("erase", "--accept-data-loss")).isEqualTo(ExitCode.NEGATIVE);
+
+      assertThat(nodes.shell.out.lines().filter(it -> it.matches("node 1 .* may hold .*")))
+          .map(line -> line.replaceAll(".*[/\\\\]| may hold .*", ""))
+          .containsExactlyInAnyOrder(
+              "node-1.1798761600", "rescued", "fenced", "state", "snapshot-7-1.snap", "friday");
+    }
+  }
+
+  @Test
+  @Tag("medium")
+  void subscribersThatAreAMomentBehindContinueAndAStuckOneIsNoObstacle() {
+    var resumed = new CompletableFuture<Void>();
+    var erased = new CompletableFuture<Integer>();
+    try (var nodes = new ShopNodes(directory, 2, site, TOOLS, "true");
+        var remote = ReplicaClient.builder(Registered.class, nodes.endpoints()).connect()) {
+      var first = nodes.engines.get(1).service(site);
+      first.submit(new Register("ada", "a"), ShopNodes.LONG);
+      AtomicLong received = new AtomicLong();
+      var behind =
+          Stream.<ServiceClient<Registered>>of(first, nodes.engines.get(2).service(site), remote)
+              .map(
+                  client ->
+                      client.subscribe(
+                          0,
+                          _ -> {
+                            received.incrementAndGet();
+                            resumed.join();
+                          }))
+              .toList();
+      var _ = first.subscribe(0, _ -> erased.join());
+      ShopNodes.eventually(() -> assertThat(received).hasValue(3));
+      first.submit(new Register("bob", "b"), ShopNodes.LONG);
+
+      var _ = resumed.completeOnTimeout(null, 2, TimeUnit.SECONDS);
+      erased.complete(nodes.run("erase", "--accept-data-loss"));
+
+      assertThat(erased).as(nodes.shell.out).isCompletedWithValue(0);
+      ShopNodes.eventually(
+          () -> assertThat(behind).allMatch(it -> it.position() == 2 || it.ended().isDone()));
+      assertThat(behind).noneMatch(it -> it.ended().isDone());
+      assertThatThrownBy(() -> first.subscribe(1, _ -> {}).ended().get(1, TimeUnit.MINUTES))
+          .hasMessageContaining("no longer in the feed");
     }
   }
 

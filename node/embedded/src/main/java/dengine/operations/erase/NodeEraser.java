@@ -15,7 +15,9 @@ import dengine.proto.v1.EraseFilesResponse;
 import dengine.proto.v1.PurgeResponse;
 import dengine.proto.v1.ServiceInfo;
 import java.lang.System.Logger.Level;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +36,7 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
   private final Function<Duration, CompletableFuture<List<String>>> purgeTables;
   private final Supplier<List<ServiceInfo>> services;
   private final Supplier<List<String>> copies;
+  private final Optional<Path> dataDirectory;
 
   /// @param store empty for a replica
   /// @param purgeTables drops old results and consumed events, and says what it had to keep
@@ -45,11 +48,27 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
       Function<Duration, CompletableFuture<List<String>>> purgeTables,
       Supplier<List<ServiceInfo>> services,
       Supplier<List<String>> copies) {
+    this(node, store, purgeTables, services, copies, Optional.empty());
+  }
+
+  private NodeEraser(
+      Node node,
+      Optional<KeyValueStore> store,
+      Function<Duration, CompletableFuture<List<String>>> purgeTables,
+      Supplier<List<ServiceInfo>> services,
+      Supplier<List<String>> copies,
+      Optional<Path> dataDirectory) {
     this.node = node;
     this.store = store;
     this.purgeTables = purgeTables;
     this.services = services;
     this.copies = copies;
+    this.dataDirectory = dataDirectory;
+  }
+
+  /// An eraser that also reports the [SetAsideCopies] of a data directory.
+  public NodeEraser lookingAround(Path directory) {
+    return new NodeEraser(node, store, purgeTables, services, copies, Optional.of(directory));
   }
 
   @Override
@@ -145,7 +164,17 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
         .orElseGet(ErasedState::leaving);
   }
 
-  private EraseFilesResponse report(long index, List<String> remaining) {
+  private List<Path> copiesAround(Path directory) {
+    var membership = node.membership().membership();
+    List<Integer> peers = membership.members().stream().filter(id -> id != node.id()).toList();
+    return new SetAsideCopies(directory, node.gate().identity(), peers).find();
+  }
+
+  private EraseFilesResponse report(long index, List<String> inStorage) {
+    List<String> remaining = new ArrayList<>(inStorage);
+    for (Path copy : dataDirectory.map(this::copiesAround).orElse(List.of())) {
+      remaining.add(copy + " may hold an earlier state; delete it if no node needs it any more");
+    }
     if (remaining.isEmpty()) {
       LOG.log(Level.INFO, () -> "node=%d event=erased index=%d".formatted(node.id(), index));
     } else {

@@ -40,6 +40,11 @@ public record PurgeStep(Phase phase, long order, long lastEvent, byte[] from, by
     return new PurgeStep(next, order, lastEvent, from, to);
   }
 
+  /// The same step, except that it keeps the events after this one.
+  public PurgeStep upTo(long event) {
+    return new PurgeStep(phase, order, Math.min(lastEvent, event), from, to);
+  }
+
   byte[] encode() {
     return Fields.write(
         out -> {

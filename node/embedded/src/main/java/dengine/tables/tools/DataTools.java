@@ -41,6 +41,12 @@ public final class DataTools {
     return host.whenCurrent(() -> new Purge(this, host, deadline).start(), deadline);
   }
 
+  /// Like [#purge], but first gives subscribers a few seconds to read the events that it drops.
+  public CompletableFuture<List<String>> purgeAfterSubscribers(Duration deadline) {
+    return host.whenCurrent(
+        () -> new Purge(this, host, deadline).startAfterSubscribers(), deadline);
+  }
+
   /// Takes a request to the runner of a stored service.
   public CompletableFuture<Outcome> submit(String service, Payload payload, Duration deadline) {
     return host.whenCurrent(

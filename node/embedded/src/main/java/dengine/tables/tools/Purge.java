@@ -13,6 +13,7 @@ import dengine.tables.state.Keys;
 import dengine.tables.state.RowReader;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,13 @@ final class Purge {
 
   /// Under load, even a healthy consumer has not yet stored its latest position.
   private static final Duration CONSUMER_WAIT = Duration.ofSeconds(5);
+
+  /// No node knows the position of a remote subscriber between two pages or two connections. So all
+  /// subscribers get the same time, which a stuck one cannot extend.
+  private static final Duration SUBSCRIBER_WAIT = Duration.ofSeconds(5);
+
+  /// The last event of each service before the wait for subscribers. Later events are kept.
+  private final Map<String, Long> lastEvents = new HashMap<>();
 
   private final DataTools tools;
   private final HostNode host;
@@ -42,6 +50,21 @@ final class Purge {
 
   CompletableFuture<List<String>> start() {
     nextService();
+    return result;
+  }
+
+  CompletableFuture<List<String>> startAfterSubscribers() {
+    boolean hasEvents = false;
+    for (String service : host.storedServices()) {
+      ServiceSummary feed = host.stored(service, Header::read).summary();
+      lastEvents.put(service, feed.lastEvent());
+      hasEvents |= feed.firstEvent() <= feed.lastEvent();
+    }
+    if (!hasEvents) {
+      return start();
+    }
+    // No entry has this index, so the wait ends by the node's clock, or when the node stops.
+    host.node().awaitApplied(Long.MAX_VALUE, SUBSCRIBER_WAIT, (unused, timeout) -> nextService());
     return result;
   }
 
@@ -67,7 +90,7 @@ final class Purge {
                   } else if (next.phase() == PurgeStep.Phase.DONE) {
                     inspect(service, next.lastEvent());
                   } else {
-                    run(service, next);
+                    run(service, next.upTo(lastEvents.getOrDefault(service, Long.MAX_VALUE)));
                   }
                 });
   }
