@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Decodes CSV or a sequence of JSON documents, and counts its lines. Not thread-safe.
 ///
 /// A strict JSON parser reads only one document. Each read therefore stops after a closing bracket
-// or a
-/// line, so that the parser never buffers the next document, and an error has the right line.
+/// or a line, so that the parser never buffers the next document, and an error has the right line.
 public final class InputText extends Reader {
   private static final int BUFFER_SIZE = 8192;
   private static final int SNIFFED_BYTES = 64;

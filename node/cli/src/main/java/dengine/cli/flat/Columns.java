@@ -136,10 +136,11 @@ final class Columns {
     components.forEach(
         (name, column) -> record.put(name, field(line, column, table.row.part(name), fields)));
     Object value = whole < 0 ? record : present("a row", line, whole, table.row, fields);
-    return RowChange.newBuilder()
-        .setTable(table.name)
-        .setConversions(table.conversions)
-        .setKey(
+    RowChange.Builder row = RowChange.newBuilder().setTable(table.name);
+    if (table.conversions > 0) {
+      row.setConversions(table.conversions);
+    }
+    return row.setKey(
             JsonRows.escapeLoneSurrogates(Json.of(FlatTable.assemble(table.key, key.iterator()))))
         .setValue(JsonRows.escapeLoneSurrogates(Json.of(value)))
         .build();

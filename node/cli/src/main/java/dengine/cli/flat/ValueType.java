@@ -4,6 +4,7 @@ import dengine.json.SchemaJson;
 import dengine.json.SchemaPaths;
 import dengine.proto.v1.StoredType;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -114,9 +115,11 @@ final class ValueType {
   }
 
   /// Applies the server's check to a single value, so that an error can name its column.
-  void check(String json) {
+  /// Returns the value as it will be stored.
+  String check(String json) {
     try {
-      var _ = Objects.requireNonNull(scalar, name).decode(json);
+      SchemaJson format = Objects.requireNonNull(scalar, name);
+      return new String(format.encode(format.decode(json)), StandardCharsets.UTF_8);
     } catch (IOException invalid) {
       throw new IllegalArgumentException(invalid.getMessage(), invalid);
     }

@@ -1,5 +1,6 @@
 package dengine.cli.flat;
 
+import dengine.cli.export.JsonRows;
 import dengine.cli.output.Json;
 import dengine.json.SchemaPaths;
 import java.time.ZoneId;
@@ -52,9 +53,7 @@ record Values(@Nullable ZoneId zone) {
           case "bytes" -> bytes(text(value));
           default -> Times.toIso(type.name, text(value), zone);
         };
-    String json = Json.of(converted);
-    type.check(json);
-    return new Json.Raw(json);
+    return new Json.Raw(type.check(JsonRows.escapeLoneSurrogates(Json.of(converted))));
   }
 
   private static boolean bool(String text) {
