@@ -14,6 +14,7 @@ import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceTypes;
 import dengine.tables.release.OwnRelease;
 import dengine.tables.release.SchemaGuard;
+import dengine.tables.reserve.LockReserve;
 import dengine.tables.runner.Definition;
 import dengine.tables.runner.Payload;
 import dengine.tables.runner.Reply;
@@ -94,6 +95,7 @@ public final class TableServices {
   /// Starts the services, which end with the node.
   public void start(GuardedStore store) {
     node.services().listen(this::received);
+    node.services().setReserve(LockReserve.of(store, node.clock()::nanoTime));
     node.beforeTermination(this::close);
     if (services.isEmpty()) {
       store.whenRowsChange(unused -> startIfRowsAreStored(), this::startIfRowsAreStored);

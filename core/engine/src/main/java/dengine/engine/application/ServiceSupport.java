@@ -58,6 +58,9 @@ public interface ServiceSupport {
   /// By how many bytes the state may grow until the first voter is full.
   long freeBytes();
 
+  /// Sets what may admit the commands that exceed the quota.
+  void setReserve(QuotaReserve reserve);
+
   /// Why the last attempt to take a snapshot has failed; empty if it has not.
   Optional<Throwable> snapshotFailure();
 

@@ -1,6 +1,7 @@
 package dengine.engine.loop;
 
 import dengine.engine.application.DivergenceListener;
+import dengine.engine.application.QuotaReserve;
 import dengine.engine.application.ServiceReadiness;
 import dengine.engine.application.ServiceRelease;
 import dengine.engine.application.ServiceSupport;
@@ -77,6 +78,11 @@ public final class NodeServices implements ServiceSupport {
   @Override
   public long freeBytes() {
     return quota.freeBytes();
+  }
+
+  @Override
+  public void setReserve(QuotaReserve reserve) {
+    quota.setReserve(reserve);
   }
 
   @Override

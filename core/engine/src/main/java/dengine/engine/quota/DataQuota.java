@@ -1,6 +1,7 @@
 package dengine.engine.quota;
 
 import dengine.engine.NodeException;
+import dengine.engine.application.QuotaReserve;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.StateMachine;
 import dengine.raft.Refusal;
@@ -40,6 +41,7 @@ public final class DataQuota {
   private final Map<Integer, Report> reports = new ConcurrentHashMap<>();
   private final Set<Integer> current = ConcurrentHashMap.newKeySet();
   private final AtomicLong pending = new AtomicLong();
+  private volatile @Nullable QuotaReserve reserve;
 
   /// Bytes that may still be written before a peer is full, for the connected peers that reported
   /// old versions. Usually empty.
@@ -66,6 +68,11 @@ public final class DataQuota {
     this.self = self;
     this.machine = machine;
     this.isVoter = isVoter;
+  }
+
+  /// Sets what may admit the commands that exceed the quota.
+  public void setReserve(QuotaReserve next) {
+    reserve = next;
   }
 
   /// Bytes of the commands in flight, or of what they write if that is more. They may enlarge the
@@ -207,11 +214,23 @@ public final class DataQuota {
   private @Nullable NodeException rejectionByGrowth(byte[] command, long written, long ahead) {
     Capacity own = machine.capacity();
     long before = own.usedBytes() + ahead;
+    QuotaReserve extra = reserve;
     if (before + Math.max(command.length, written) <= Math.min(own.limitBytes(), leastCeiling)) {
+      if (extra != null) {
+        extra.reset();
+      }
       return null;
     }
     long growth = machine.growth(command);
     if (growth <= 0) {
+      return null;
+    }
+    long free = freeBytes(own);
+    // The reserve cannot count the old versions that a snapshot keeps.
+    if (extra != null
+        && ahead + growth > free
+        && own.passingBytes() == 0
+        && extra.admits(command, own.lastingBytes() + free)) {
       return null;
     }
     long lasting = own.lastingBytes() + growth;

@@ -68,6 +68,7 @@ public final class GuardedStore implements KeyValueStore {
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Consumer<String> rowsListener = service -> {};
   private volatile Runnable restoreListener = () -> {};
+  private volatile Consumer<Batch> batchListener = batch -> {};
   private volatile AccessRules rules;
   private volatile boolean hasRules;
   private volatile boolean checksLeasesInLog;
@@ -127,6 +128,11 @@ public final class GuardedStore implements KeyValueStore {
     restoreListener = ofAll;
   }
 
+  /// Sets what runs after each batch, on the applying thread.
+  public void whenApplied(Consumer<Batch> listener) {
+    batchListener = listener;
+  }
+
   /// Rejects a command before it is proposed, which spares the log. The decision that counts is
   /// made when the entry is applied. Only while the cluster version is too old to check leases
   /// there, they are checked here, against this node's state, which may be behind.
@@ -159,6 +165,7 @@ public final class GuardedStore implements KeyValueStore {
     for (int next = 0; next < batch.size(); ) {
       next = applyPart(batch, next);
     }
+    batchListener.accept(batch);
   }
 
   /// Authorizes and applies entries up to the first whose decision depends on an earlier one.

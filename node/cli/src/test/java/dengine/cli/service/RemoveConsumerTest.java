@@ -7,11 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.RateLimitedException;
 import dengine.cli.context.ExitCode;
-import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.ServiceReplica;
 import dengine.machine.Service;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -42,16 +40,6 @@ final class RemoveConsumerTest {
 
   private static String status(ShopNodes nodes) {
     return nodes.output("status") + nodes.shell.err;
-  }
-
-  private static void elect(ShopNodes nodes, int id) {
-    eventually(
-        () -> {
-          nodes.engines.values().stream()
-              .filter(it -> it.isLeader() && it.nodeId() != id)
-              .forEach(it -> it.transferLeadership(id));
-          assertThat(nodes.engines.get(id).isLeader()).isTrue();
-        });
   }
 
   @Test
@@ -97,14 +85,14 @@ final class RemoveConsumerTest {
     try (var nodes = new ShopNodes(directory, 2, Post.SERVICE, "monitoring.data_tools", "true")) {
       addConsumer(nodes);
       nodes.deploy(1, Post.SERVICE);
-      elect(nodes, 1);
+      nodes.elect(1);
       assertThat(status(nodes)).doesNotContain("consumer");
       nodes.engines.get(1).service(Post.SERVICE).submit(new Post.Send("hello"), LONG);
       eventually(
           () -> assertThat(status(nodes)).contains("node 2 runs it").doesNotContain(COMMAND));
 
       nodes.retire(2);
-      elect(nodes, 1);
+      nodes.elect(1);
 
       eventually(() -> assertThat(status(nodes)).contains("runs on no node", COMMAND));
       nodes.output("service", "pause", "post");
@@ -116,21 +104,11 @@ final class RemoveConsumerTest {
   @ValueSource(booleans = {true, false})
   @Tag("medium")
   void theLeaderNeedsNeitherTheServiceNorTheTools(boolean leaderHasTools) {
-    Post post = new Post(directory);
     try (var nodes = new ShopNodes(directory, 2, Post.SERVICE)) {
       addConsumer(nodes);
-      List<String> addresses = List.of(nodes.endpoints().split(","));
-      var config =
-          post.config("node-2")
-              .set("cluster.node_id", "2")
-              .set("cluster.initial_cluster", "1=" + addresses.get(0) + ",2=" + addresses.get(1))
-              .set("cluster.listen_address", addresses.get(1))
-              .set("monitoring.data_tools", "false")
-              .set("monitoring.service_tools", String.valueOf(leaderHasTools));
       nodes.retire(1);
-      nodes.engines.remove(2).close();
-      nodes.engines.put(2, EmbeddedEngine.builder(config.build()).start());
-      elect(nodes, 2);
+      nodes.retireWith(2, "monitoring.service_tools", String.valueOf(leaderHasTools));
+      nodes.elect(2);
       eventually(() -> assertThat(consumers(nodes)).contains("mail"));
 
       nodes.output(REMOVE);

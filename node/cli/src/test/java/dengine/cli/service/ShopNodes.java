@@ -87,7 +87,7 @@ final class ShopNodes implements AutoCloseable {
           .query(Count.class, (shop, _) -> shop.orders.size())
           .queryWithCaller(Asker.class, (_, _, caller) -> caller.orElse(""));
 
-  private final Map<Integer, ServerConfig> configs = new TreeMap<>();
+  private final Map<Integer, ServerConfigBuilder> configs = new TreeMap<>();
   private final List<String> addresses;
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -125,7 +125,7 @@ final class ShopNodes implements AutoCloseable {
       for (int i = 0; i < settings.length; i += 2) {
         config = config.set(settings[i], settings[i + 1]);
       }
-      configs.put(id, config.build());
+      configs.put(id, config);
       deploy(id, other.orElse(service));
     }
   }
@@ -133,13 +133,30 @@ final class ShopNodes implements AutoCloseable {
   /// Starts a node with a release of the service, in place of the one that is running.
   void deploy(int id, Service<?, ?> release) {
     Optional.ofNullable(engines.remove(id)).ifPresent(EmbeddedEngine::close);
-    engines.put(id, EmbeddedEngine.builder(configs.get(id)).service(release).start());
+    engines.put(id, EmbeddedEngine.builder(configs.get(id).build()).service(release).start());
   }
 
   /// Restarts a node without any service.
   void retire(int id) {
     engines.remove(id).close();
-    engines.put(id, EmbeddedEngine.builder(configs.get(id)).start());
+    engines.put(id, EmbeddedEngine.builder(configs.get(id).build()).start());
+  }
+
+  /// Like [#retire], with a changed setting.
+  void retireWith(int id, String key, String value) {
+    configs.put(id, configs.get(id).set(key, value));
+    retire(id);
+  }
+
+  /// Makes a node the leader.
+  void elect(int id) {
+    eventually(
+        () -> {
+          engines.values().stream()
+              .filter(it -> it.isLeader() && it.nodeId() != id)
+              .forEach(it -> it.transferLeadership(id));
+          assertThat(engines.get(id).isLeader()).isTrue();
+        });
   }
 
   private void remind(Reminder reminder, Context<Ordered> context) {

@@ -1,0 +1,228 @@
+package dengine.tables.reserve;
+
+import dengine.api.DEngineException;
+import dengine.api.lock.BargingLock;
+import dengine.engine.application.QuotaReserve;
+import dengine.engine.spi.StateMachine;
+import dengine.engine.spi.StorageException;
+import dengine.kv.access.GuardedStore;
+import dengine.kv.encoding.ByteHash;
+import dengine.kv.rows.RowSpace;
+import dengine.kv.rows.RowView;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Lets leases and small expiring keys exceed the quota by a reserve, if rows take at least as much
+/// space. A job that deletes rows usually takes a lock first.
+///
+/// Services can be any distance above the quota, so the reserve is not a higher limit. It records
+/// each item that it has admitted, and gets the space back once that item has left the store. These
+/// records are not replicated, so each node has a whole reserve after it starts.
+///
+/// Thread-safe. The lock guards the loans and their totals, and is not held during reads.
+public final class LockReserve implements QuotaReserve {
+  private static final int QUOTA_SHARE = 16;
+  private static final long MAX_BYTES = 1 << 20;
+
+  /// Longer commands are rejected without being parsed.
+  private static final int MAX_COMMAND_BYTES = 32 << 10;
+
+  /// Limits how often rejected commands cause a scan.
+  private static final Duration SCAN_PAUSE = Duration.ofMillis(250);
+
+  /// A command that has not been applied after this time counts as lost.
+  private static final Duration MAX_FLIGHT = Duration.ofMinutes(1);
+
+  /// @param command the hash of the latest command that writes the item
+  /// @param serial keeps a sweep from removing a loan that was renewed meanwhile
+  private record Loan(long bytes, long command, long serial) {}
+
+  /// @param bytes of the rows, counted up to [#MAX_BYTES]
+  private record RowSize(long bytes, long at) {}
+
+  private final GuardedStore store;
+  private final LongSupplier nanoTime;
+  private final BargingLock lock = new BargingLock();
+  private final Map<Claim.Item, Loan> loans = new ConcurrentHashMap<>();
+
+  /// When each command was admitted that has yet to be applied, by its hash.
+  private final Map<Long, Long> inFlight = new ConcurrentHashMap<>();
+
+  private volatile boolean isUsed;
+  private volatile @Nullable RowSize rowSize;
+
+  // These are separate, so that rejected data cannot postpone the sweep that a lock needs.
+  private final AtomicLong nextSweepForLocks;
+  private final AtomicLong nextSweepForData;
+
+  private long lastSerial;
+  private final AtomicLong lentBytes = new AtomicLong();
+
+  /// What admitted commands have added to a history that counts toward the quota. Only a compaction
+  /// frees that.
+  private long historyDebt;
+
+  private long lastHistoryBytes;
+
+  private LockReserve(GuardedStore store, LongSupplier nanoTime) {
+    this.store = store;
+    this.nanoTime = nanoTime;
+    this.nextSweepForLocks = new AtomicLong(nanoTime.getAsLong());
+    this.nextSweepForData = new AtomicLong(nextSweepForLocks.get());
+  }
+
+  /// Creates the reserve of a store, and has it observe the applied commands.
+  public static LockReserve of(GuardedStore store, LongSupplier nanoTime) {
+    LockReserve reserve = new LockReserve(store, nanoTime);
+    store.whenApplied(reserve::applied);
+    return reserve;
+  }
+
+  @Override
+  public boolean admits(byte[] command, long quotaBytes) {
+    if (command.length > MAX_COMMAND_BYTES || store.newestVersion() < RowSpace.VERSION) {
+      return false;
+    }
+    long size = Math.clamp(quotaBytes / QUOTA_SHARE, 1, MAX_BYTES);
+    try {
+      Claim claim = Claim.of(command, store).orElse(null);
+      if (claim == null || rowBytes() < size) {
+        return false;
+      }
+      long limit = claim.mayBeData ? size / 2 : size;
+      if (lend(claim, command, limit)) {
+        return true;
+      }
+      sweep(claim.mayBeData ? nextSweepForData : nextSweepForLocks);
+      return lend(claim, command, limit);
+    } catch (StorageException | DEngineException unreadable) {
+      return false; // the event loop may be asking, and the store reports its own failures
+    }
+  }
+
+  private boolean lend(Claim claim, byte[] command, long limit) {
+    long hash = hashOf(command);
+    long now = nanoTime.getAsLong();
+    long historyBytes = store.history().chargedBytes();
+    // The history records both the write and the later removal.
+    long history = store.history().isCharged() ? 2 * store.bytesWritten(command) : 0;
+    lock.lock();
+    try {
+      historyDebt = Math.max(0, historyDebt - Math.max(0, lastHistoryBytes - historyBytes));
+      lastHistoryBytes = historyBytes;
+      long more =
+          claim.items.entrySet().stream()
+              .mapToLong(it -> Math.max(0, it.getValue() - lentTo(it.getKey())))
+              .sum();
+      if (more + history > Math.max(0, limit - lentBytes.get() - historyDebt)) {
+        return false;
+      }
+      isUsed = true;
+      inFlight.put(hash, now);
+      long serial = ++lastSerial;
+      claim.items.forEach(
+          (item, bytes) -> loans.put(item, new Loan(Math.max(bytes, lentTo(item)), hash, serial)));
+      lentBytes.addAndGet(more);
+      historyDebt += history;
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private long lentTo(Claim.Item item) {
+    Loan loan = loans.get(item);
+    return loan == null ? 0 : loan.bytes;
+  }
+
+  /// Takes back the space of the items that are gone.
+  private void sweep(AtomicLong nextSweep) {
+    long now = nanoTime.getAsLong();
+    if (now - nextSweep.get() < 0) {
+      return;
+    }
+    long before = lentBytes.get();
+    List<Map.Entry<Claim.Item, Loan>> gone =
+        loans.entrySet().stream()
+            .filter(it -> !inFlight.containsKey(it.getValue().command) && !it.getKey().isIn(store))
+            .toList();
+    lock.lock();
+    try {
+      // If the total has changed, another thread has found what this one has missed.
+      if (gone.isEmpty() && lentBytes.get() == before) {
+        nextSweep.set(now + SCAN_PAUSE.toNanos());
+      }
+      for (Map.Entry<Claim.Item, Loan> loan : gone) {
+        if (loans.remove(loan.getKey(), loan.getValue())) {
+          lentBytes.addAndGet(-loan.getValue().bytes);
+        }
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private long rowBytes() {
+    long now = nanoTime.getAsLong();
+    RowSize known = rowSize;
+    if (known == null || now - known.at >= SCAN_PAUSE.toNanos()) {
+      known = new RowSize(measureRows(), now);
+      rowSize = known;
+      inFlight.values().removeIf(at -> now - at >= MAX_FLIGHT.toNanos());
+    }
+    return known.bytes;
+  }
+
+  private long measureRows() {
+    byte[] from = RowSpace.MARKER.unsafeArray();
+    byte[] to = Arrays.copyOf(from, from.length + 1);
+    to[from.length] = (byte) 0xff; // no name in UTF-8 begins with it
+    long[] bytes = {0};
+    try (RowView rows = store.rows()) {
+      rows.visit(
+          from,
+          to,
+          false,
+          (key, value) -> {
+            bytes[0] += (long) key.length + value.length + Claim.RECORD_OVERHEAD;
+            return bytes[0] < MAX_BYTES;
+          });
+    }
+    return bytes[0];
+  }
+
+  private void applied(StateMachine.Batch batch) {
+    for (int i = 0; i < batch.size() && !inFlight.isEmpty(); i++) {
+      if (batch.isCommand(i) && batch.command(i).length <= MAX_COMMAND_BYTES) {
+        inFlight.remove(hashOf(batch.command(i)));
+      }
+    }
+  }
+
+  private static long hashOf(byte[] command) {
+    return ByteHash.of(0, command, 0, command.length);
+  }
+
+  @Override
+  public void reset() {
+    if (!isUsed) {
+      return;
+    }
+    lock.lock();
+    try {
+      isUsed = false;
+      loans.clear();
+      inFlight.clear();
+      lentBytes.set(0);
+      historyDebt = 0;
+    } finally {
+      lock.unlock();
+    }
+  }
+}
