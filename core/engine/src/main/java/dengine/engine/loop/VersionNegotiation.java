@@ -226,6 +226,6 @@ final class VersionNegotiation {
     }
     return obstacles.isEmpty()
         ? "the upgrade is in progress or held back; `dengine upgrade` finishes it"
-        : String.join(", ", obstacles) + "; start and upgrade all members";
+        : String.join(", ", obstacles) + "; " + SupportedVersions.REMEDY;
   }
 }

@@ -17,6 +17,10 @@ public final class SupportedVersions {
   /// How the limit begins that a node names when it rejects a command for the cluster's version.
   public static final String LIMIT = "cluster version";
 
+  /// What to do about the members that keep the cluster version from rising.
+  public static final String REMEDY =
+      "start and upgrade all members, or remove a lost one with `dengine member remove`";
+
   /// How the failure begins with which a node stops if its release is too old for its cluster.
   public static final String TOO_NEW = "the cluster version is";
 

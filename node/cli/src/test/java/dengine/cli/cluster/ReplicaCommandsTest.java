@@ -111,7 +111,12 @@ final class ReplicaCommandsTest {
   void statusSaysWhatAnUpgradeIsWaitingFor() {
     Member holder = new Member(2, "0.3.0", Optional.of(NEW), true, NOT_COMPARED, 0);
 
-    assertUpgrade(OLDEST, silent(2, NOT_COMPARED), "waiting", "2.2 is waiting for node 2.");
+    assertUpgrade(
+        OLDEST,
+        silent(2, NOT_COMPARED),
+        "waiting",
+        "2.2 is waiting for node 2. Every member must be reachable and run the new release."
+            + " Remove a member that will not come back with 'dengine member remove ID'.");
     assertUpgrade(NEW, holder, "held", "2.2 is held by node 2. Run 'dengine upgrade'");
     assertUpgrade(NEW, member(2, NOT_COMPARED), "pending", "2.2 is pending");
   }

@@ -4,6 +4,7 @@ import dengine.api.ClusterVersionException;
 import dengine.api.InvalidRequestException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.service.ServiceFailedException;
+import dengine.engine.replica.SupportedVersions;
 import dengine.kv.rows.RowSpace;
 import dengine.machine.service.Outcome;
 import dengine.tables.HostNode;
@@ -59,9 +60,9 @@ public final class DataTools {
           var version = host.node().committedMembership().membership().version();
           if (version.stateMachine() < RowSpace.INDEX_VERSION) {
             throw new ClusterVersionException(
-                ("cluster version %s is too old for the data tools; start and upgrade all members,"
+                ("cluster version %s is too old for the data tools; %s,"
                         + " and run `dengine upgrade` if the upgrade is held back")
-                    .formatted(version));
+                    .formatted(version, SupportedVersions.REMEDY));
           }
           return services.submit(service, payload, deadline);
         },

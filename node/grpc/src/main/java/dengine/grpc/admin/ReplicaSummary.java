@@ -225,7 +225,8 @@ public final class ReplicaSummary {
   private String waiting() {
     ClusterVersion target = newest();
     return ("The upgrade to %s is waiting for %s."
-            + " Every member must be reachable and run the new release.")
+            + " Every member must be reachable and run the new release."
+            + " Remove a member that will not come back with 'dengine member remove ID'.")
         .formatted(
             target, nodes(one -> one.newestVersion().filter(v -> v.isAtLeast(target)).isEmpty()));
   }
