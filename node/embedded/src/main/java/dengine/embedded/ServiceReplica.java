@@ -169,8 +169,8 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   /// [Event#number]. A new consumer begins with the oldest event in the feed.
   ///
   /// If the action throws, it gets the same event again after a pause. Its events are never
-  /// dropped: once it is 32 MiB behind, the service rejects commands, except for those that the
-  /// action itself submits.
+  /// dropped: once it is 32 MiB behind, the service soon rejects commands that publish, except for
+  /// those that the action itself submits.
   ///
   /// @param name 1 to 100 letters, digits, dots, hyphens or underscores
   /// @throws IllegalArgumentException if this node already has a consumer with this name

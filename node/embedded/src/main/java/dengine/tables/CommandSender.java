@@ -10,6 +10,7 @@ import dengine.api.RateLimitedException;
 import dengine.api.lock.BargingLock;
 import dengine.engine.Node;
 import dengine.engine.memory.MemoryShare;
+import dengine.machine.service.CommandType;
 import dengine.machine.service.ConsumerCall;
 import dengine.machine.service.Outcome;
 import dengine.machine.session.Submitter;
@@ -43,13 +44,19 @@ final class CommandSender {
   private static final int MAX_DOUBLINGS = 4;
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+  /// Where one of the application's commands comes from.
+  ///
+  /// @param trace the caller's; empty for none
+  record Source(@Nullable CommandType type, @Nullable ConsumerCall consumer, String trace) {
+    static final Source NONE = new Source(null, null, "");
+  }
+
   static final class Call {
     final long id;
     final boolean isOwn;
     final byte[] payload;
     final long deadline;
-    final String trace;
-    final @Nullable ConsumerCall consumer = ConsumerCall.current();
+    final Source source;
     final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     Ticket ticket;
 
@@ -64,13 +71,13 @@ final class CommandSender {
     long retryAt = Long.MAX_VALUE;
     Reply.@Nullable Rejected rejection;
 
-    Call(long id, boolean isOwn, Ticket ticket, byte[] payload, long deadline, String trace) {
+    Call(long id, boolean isOwn, Ticket ticket, byte[] payload, long deadline, Source source) {
       this.id = id;
       this.isOwn = isOwn;
       this.ticket = ticket;
       this.payload = payload;
       this.deadline = deadline;
-      this.trace = trace;
+      this.source = source;
     }
   }
 
@@ -110,20 +117,20 @@ final class CommandSender {
   /// @param ticket of a remote caller; null to use one of this node
   /// @throws DEngineException if the node is overloaded or closed
   CompletableFuture<Outcome> submit(byte[] payload, @Nullable Ticket ticket, Duration deadline) {
-    return submit(payload, ticket, deadline, "");
+    return submit(payload, ticket, deadline, Source.NONE);
   }
 
   /// Submits a command whose handler continues its caller's trace.
   CompletableFuture<Outcome> submit(
-      byte[] payload, @Nullable Ticket ticket, Duration deadline, String trace) {
+      byte[] payload, @Nullable Ticket ticket, Duration deadline, Source source) {
     long now = node.clock().nanoTime();
-    Call call = register(payload, ticket, now + deadline.toNanos(), trace);
+    Call call = register(payload, ticket, now + deadline.toNanos(), source);
     send(call, now);
     return call.outcome;
   }
 
   /// Adds a call, which the submitting thread then sends for the first time.
-  Call register(byte[] payload, @Nullable Ticket remote, long deadline, String trace) {
+  Call register(byte[] payload, @Nullable Ticket remote, long deadline, Source source) {
     lock.lock();
     try {
       if (closed) {
@@ -146,7 +153,7 @@ final class CommandSender {
       } else {
         ticket = remote;
       }
-      Call call = new Call(++lastId, remote == null, ticket, payload, deadline, trace);
+      Call call = new Call(++lastId, remote == null, ticket, payload, deadline, source);
       pending.put(call.id, call);
       bytes += payload.length;
       return call;
@@ -180,12 +187,12 @@ final class CommandSender {
               call.payload,
               call.deadline,
               reply -> replied(call.id, reply),
-              call.consumer,
-              call.trace));
+              call.source.consumer,
+              call.source.trace));
     } else {
       var submit =
           new PeerMessage.Submit(
-              service, call.id, ticket, call.deadline - now, call.payload, call.trace);
+              service, call.id, ticket, call.deadline - now, call.payload, call.source.trace);
       node.services().send(leader, PeerMessages.encode(submit));
     }
   }
@@ -212,7 +219,9 @@ final class CommandSender {
     } else if (reply instanceof Reply.Done(Outcome outcome, long revision)) {
       deliver(call, outcome, revision);
     } else {
-      call.outcome.completeExceptionally(((Reply.Rejected) reply).toException());
+      DEngineException rejection = ((Reply.Rejected) reply).toException();
+      CommandType type = call.source.type;
+      call.outcome.completeExceptionally(type == null ? rejection : type.mark(rejection));
     }
   }
 

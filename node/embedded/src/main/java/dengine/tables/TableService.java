@@ -10,6 +10,7 @@ import dengine.engine.spi.StorageException;
 import dengine.kv.request.Futures;
 import dengine.machine.service.CallObserver;
 import dengine.machine.service.CallOrigin;
+import dengine.machine.service.CommandType;
 import dengine.machine.service.FeedEvent;
 import dengine.machine.service.LocalResults;
 import dengine.machine.service.Outcome;
@@ -287,7 +288,9 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
           }
           int version = node.committedMembership().membership().version().stateMachine();
           byte[] payload = Payload.Call.of(types(), command, json, from, version).encode();
-          return sender.submit(payload, ticket, deadline, timed.trace);
+          CommandType type = monitor().typeOf(command);
+          var source = new CommandSender.Source(type, type.consumer(), timed.trace);
+          return sender.submit(payload, ticket, deadline, source);
         };
     return timed.track(failing(send));
   }

@@ -21,7 +21,8 @@ final class CommandSenderTest {
       List<Request> sent = new ArrayList<>();
       var sender = new CommandSender("bank", node, 7, sent::add, () -> {});
       long now = node.clock().nanoTime();
-      var unused = sender.register(new byte[0], null, now + PATIENCE.toNanos(), "");
+      var unused =
+          sender.register(new byte[0], null, now + PATIENCE.toNanos(), CommandSender.Source.NONE);
 
       sender.round(now);
 

@@ -89,8 +89,9 @@ final class FullServiceTest {
       bank.submit(new Remind("pending", Duration.ofHours(1)));
       int rows = fill(bank, 0, 20_000) + fill(bank, 1000, 500) + fill(bank, 2000, 0);
 
-      assertThatThrownBy(() -> bank.submit(new Remind("another", Duration.ZERO)))
-          .isInstanceOf(QuotaExceededException.class);
+      repeatUntil(
+          QuotaExceededException.class,
+          i -> bank.submit(new Remind("another-" + i, Duration.ofHours(1))));
       bank.submit(new Remind("pending", Duration.ZERO));
 
       await().atMost(PATIENCE).until(() -> bank.read(Bank::fired) == 1);

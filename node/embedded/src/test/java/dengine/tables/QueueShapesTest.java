@@ -202,7 +202,7 @@ final class QueueShapesTest {
   }
 
   @Test
-  void aTakeGetsItsSpaceBackBeforeAProducerOfAHigherRank() {
+  void aTakeGetsItsSpaceBackBeforeAProducerThatEnlargesARow() {
     try (var cluster = cluster()) {
       var queue = cluster.node(1).service(FIRST);
       queue.submit(new Add(0, 1, 1));
@@ -215,6 +215,25 @@ final class QueueShapesTest {
       }
 
       assertUsesLessThan(QUOTA + QUOTA / 16, cluster);
+    }
+  }
+
+  @Test
+  void aQueueGetsBackUnderALoweredQuotaAlthoughItsProducerNeverStops() {
+    try (var cluster = stoppedCluster()) {
+      cluster.set("limits.max_data_size", String.valueOf(QUOTA * 5 / 4)).startAll(FIRST);
+      int jobs = untilFull(i -> cluster.node(1).service(FIRST).submit(new Add(i, 1, 20_000)));
+      cluster.set("limits.max_data_size", String.valueOf(QUOTA)).startAll(FIRST);
+      var queue = cluster.node(1).service(FIRST);
+      AtomicLong next = new AtomicLong(jobs);
+
+      for (long job = 0; job < 150; job++) {
+        next.addAndGet(untilFull(i -> queue.submit(new Add(next.get() + i, 1, 20_000))));
+        queue.submit(new Lease(job));
+        queue.submit(new Finish(job, -1));
+      }
+
+      assertUsesLessThan(QUOTA * 17 / 16, cluster);
     }
   }
 

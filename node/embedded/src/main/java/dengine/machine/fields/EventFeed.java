@@ -85,6 +85,11 @@ final class EventFeed {
     return bytes > maxBytes;
   }
 
+  /// What a type of command may publish while the feed is full.
+  long allowance() {
+    return isOverfull() ? 0 : maxBytes / 16;
+  }
+
   /// Whether timers must wait too. Otherwise one that renews itself could fill the heap.
   boolean isOverfull() {
     return bytes > 2 * maxBytes;

@@ -247,6 +247,7 @@ public final class ServiceMachine<S, E>
   private Outcome execute(Object command) {
     var operation = Objects.requireNonNull(types.parts.commands.get(command.getClass()));
     long before = timers.bytes();
+    long feedBefore = feed.bytes();
     Outcome outcome =
         run(
             CallObserver.Kind.COMMAND,
@@ -254,6 +255,10 @@ public final class ServiceMachine<S, E>
             context -> operation.apply(state, command, context));
     if (timers.bytes() > before) {
       monitor.addTimers.add(command.getClass());
+    }
+    if (feed.isFull() && feed.bytes() > feedBefore) {
+      long left = monitor.allowances.getOrDefault(command.getClass(), feed.allowance());
+      monitor.allowances.put(command.getClass(), left - (feed.bytes() - feedBefore));
     }
     return outcome;
   }

@@ -5,16 +5,17 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// A consumer that is processing an event. The commands that it submits on its thread help to drain
-/// its service's feed, so a full feed must not hold them back for good. Thread-safe.
-public record ConsumerCall(ServiceMonitor service, String name) {
+/// A consumer that is processing an event. Its commands help to drain its service's feed, so a
+/// full feed must not hold them back for good; see [CommandType]. Thread-safe.
+public record ConsumerCall(ServiceMonitor service, String name, BooleanSupplier isRunning) {
 
   private static final ThreadLocal<@Nullable ConsumerCall> CURRENT = new ThreadLocal<>();
 
   /// The consumer that is running on this thread; null if none is.
-  public static @Nullable ConsumerCall current() {
+  static @Nullable ConsumerCall current() {
     return CURRENT.get();
   }
 

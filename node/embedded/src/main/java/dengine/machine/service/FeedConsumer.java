@@ -38,6 +38,7 @@ final class FeedConsumer implements EventCursor.Receiver {
   private final EventCursor.Receiver action;
   private final BackgroundCommand recorder;
   private final Runnable wake;
+  private final ConsumerCall identity;
 
   /// The term in which the cursor has been moved to the recorded position; 0 while it must not run.
   private volatile long activeTerm;
@@ -67,6 +68,7 @@ final class FeedConsumer implements EventCursor.Receiver {
     this.action = action;
     this.recorder = recorder;
     this.wake = wake;
+    this.identity = new ConsumerCall(monitor, name, () -> running != null);
   }
 
   /// Does the work of a round of the [ServiceWorker], and returns the time of the next one.
@@ -155,7 +157,7 @@ final class FeedConsumer implements EventCursor.Receiver {
   @Override
   public void accept(long number, FeedEvent event) throws Exception {
     wake.run(); // to record the previous event, in case this one takes long
-    new ConsumerCall(monitor, name).begin();
+    identity.begin();
     attempted = number;
     try (var call = monitor.calls.begin(RunningCalls.Kind.CONSUMER, name, number)) {
       running = call;
@@ -171,6 +173,7 @@ final class FeedConsumer implements EventCursor.Receiver {
   @Override
   public boolean retries(Throwable failure) {
     monitor.consumerFailures.increment();
+    CommandType.noteFailure(identity, failure);
     Trouble before = failing;
     String cause = failure.getClass().getName();
     failing =

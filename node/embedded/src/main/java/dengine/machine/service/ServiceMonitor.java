@@ -40,11 +40,16 @@ public final class ServiceMonitor {
   /// timers are full, because they may cancel some.
   public final Set<Class<?>> addTimers = ConcurrentHashMap.newKeySet();
 
+  /// With plain fields, what each class of commands may still publish to the full feed. A class
+  /// without an entry has all of its allowance.
+  public final Map<Class<?>, Long> allowances = new ConcurrentHashMap<>();
+
   /// Whether timers for a time of day depend on entries that carry it.
   final boolean logsTimeOfDay;
 
   private final Map<Class<?>, CommandStats> commands = new LinkedHashMap<>();
   private final Map<Class<?>, CommandStats> queries = new LinkedHashMap<>();
+  private final Map<Class<?>, CommandType> commandTypes = new LinkedHashMap<>();
   private final CommandStats reads = new CommandStats();
 
   /// When each kind of handler has last failed, by `System.nanoTime`.
@@ -53,6 +58,7 @@ public final class ServiceMonitor {
   private volatile OptionalLong outOfQuotaAt = OptionalLong.empty();
 
   private final long maxTimerBytes;
+  private final boolean hasPlainFields;
   private volatile ServiceSummary summary = ServiceSummary.EMPTY;
   private volatile Runnable listener = () -> {};
 
@@ -63,8 +69,12 @@ public final class ServiceMonitor {
     this.observer = types.observer;
     this.calls = new RunningCalls(log, observer);
     types.parts.commands.keySet().forEach(type -> commands.put(type, new CommandStats()));
+    commands
+        .keySet()
+        .forEach(type -> commandTypes.put(type, new CommandType(type.getSimpleName())));
     types.parts.queries.keySet().forEach(type -> queries.put(type, new CommandStats()));
-    this.logsTimeOfDay = types.parts.tables == null;
+    this.hasPlainFields = types.parts.tables == null;
+    this.logsTimeOfDay = hasPlainFields;
     this.maxTimerBytes = types.parts.maxTimerBytes;
   }
 
@@ -81,6 +91,11 @@ public final class ServiceMonitor {
   /// The counters of all queries that are a function instead of a record.
   public CommandStats reads() {
     return reads;
+  }
+
+  /// The type of a command that the service has.
+  public CommandType typeOf(Object command) {
+    return Objects.requireNonNull(commandTypes.get(command.getClass()));
   }
 
   /// Begins to time a command that the service has.
@@ -132,6 +147,9 @@ public final class ServiceMonitor {
   public void publish(ServiceSummary next) {
     ServiceSummary last = summary;
     summary = next;
+    if (!next.feedIsFull() && !allowances.isEmpty()) {
+      allowances.clear();
+    }
     if (next.lastEvent() != last.lastEvent()
         || next.isPaused() != last.isPaused()
         || next.nextWallTime() != last.nextWallTime()
@@ -145,10 +163,14 @@ public final class ServiceMonitor {
   /// @throws RateLimitedException if the feed or the timers are full
   public void requireSpace(Object command) {
     ServiceSummary now = summary;
-    ConsumerCall consumer = now.feedIsFull() ? ConsumerCall.current() : null;
-    // Its own consumers must pass a full feed, or they could never drain it.
-    if (now.feedIsFull() && (consumer == null || !equals(consumer.service()))) {
-      throw new RateLimitedException(now.whyFeedIsFull(), RETRY_AFTER);
+    if (now.feedIsFull()
+        && (!hasPlainFields || allowances.getOrDefault(command.getClass(), 0L) < 0)) {
+      CommandType type = typeOf(command);
+      ConsumerCall consumer = type.consumer();
+      // Its own consumers must pass a full feed, or they could never drain it.
+      if (consumer == null || !equals(consumer.service())) {
+        throw type.mark(new RateLimitedException(now.whyFeedIsFull(), RETRY_AFTER));
+      }
     }
     if (now.timerBytes() > maxTimerBytes && addTimers.contains(command.getClass())) {
       throw new RateLimitedException(

@@ -3,10 +3,9 @@ package dengine.tables.runner;
 import dengine.kv.rows.RowBatch.Write;
 import dengine.machine.service.ConsumerCall;
 import dengine.machine.service.ServiceMonitor;
-import dengine.tables.runner.SpaceAccount.Rank;
-import dengine.tables.state.CallRows;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether the feed and the quota have room for what a call has done. Owned by the runner.
@@ -15,20 +14,12 @@ final class Admission {
   /// What a call would add to the store.
   ///
   /// @param data by how much its rows and timers grow; may be negative
-  /// @param timers by how many the pending timers grow, without the one that has fired
   /// @param key the rows of its idempotency key
-  record Demand(
-      CallRows.Counts rows,
-      long data,
-      long timers,
-      long events,
-      long key,
-      long result,
-      Collection<Write> writes) {
+  record Demand(long data, long events, long key, long result, Collection<Write> writes) {
 
     /// Of a command that has no other effect.
     static Demand ofKey(long bytes) {
-      return new Demand(new CallRows.Counts(0, 0, 0), 0, 0, 0, bytes, 0, List.of());
+      return new Demand(0, 0, bytes, 0, List.of());
     }
   }
 
@@ -57,8 +48,12 @@ final class Admission {
   /// Claims the space for a call, or returns why the call must have no effect.
   Reply.@Nullable Rejected admit(HandlerCall<?, ?> call, Demand demand) {
     long neededEvents = header.consumers.isEmpty() ? 0 : demand.events;
-    Rank rank = rankOf(call.source, demand, neededEvents > 0);
-    if (demand.events > 0 && !mayPublish(call.source, rank)) {
+    ConsumerCall consumer =
+        call.source instanceof HandlerCall.OfCommand command ? command.request().consumer() : null;
+    boolean isBackground = consumer != null || call.source instanceof HandlerCall.OfTimer;
+    Supplier<Allowances.Type> type = () -> new Allowances.Type(space, call.name(), isBackground);
+    boolean overfillsFeed = demand.events > 0 && feed.exceeds(1);
+    if (overfillsFeed && !mayOverfillFeed(type.get(), demand.events, consumer)) {
       return new Reply.Rejected(Reply.Reason.OVERLOAD, header.summary().whyFeedIsFull());
     }
     boolean freesSpace = demand.data + demand.key + neededEvents <= 0;
@@ -71,24 +66,17 @@ final class Admission {
         return outOfQuota(keys.whyFull());
       }
     }
-    // Within their share, keys only count against a command that adds data. A key may well be
-    // larger than the job that its command works off.
-    long key = demand.data <= 0 || rank.worksOffBacklog() ? 0 : demand.key;
+    // A key only has to fit into its share. It may well be larger than the job that it works off.
+    long passing = demand.key + demand.events - neededEvents + demand.result;
     var claim =
-        new SpaceAccount.Claim(
-            rank,
-            consumerOf(call.source) != null,
-            demand.data + key,
-            neededEvents,
-            demand.key - key + demand.events - neededEvents + demand.result,
-            demand.writes);
-    if (!space.claim(claim, call::name)) {
-      return outOfQuota(
-          ("%s needs %d more bytes, but the cluster's data has reached its limit of %d bytes;"
-                  + " %s, or raise limits.max_data_size on all nodes")
-              .formatted(call.name(), claim.needed(), space.limitBytes(), remedy(rank)));
+        new SpaceAccount.Claim(consumer != null, demand.data, neededEvents, passing, demand.writes);
+    if (!space.claim(claim, type)) {
+      return outOfQuota(whyFull(call.name(), claim.needed()));
     }
-    if (claim.needed() > 0 && rank == Rank.ORDINARY) {
+    if (overfillsFeed) {
+      feed.allowances.charge(type.get(), demand.events, List.of());
+    }
+    if (claim.needed() > 0 && !space.isOverdrawn()) {
       monitor.outOfQuota(false);
     }
     header.keyBytes += demand.key;
@@ -96,13 +84,14 @@ final class Admission {
     return null;
   }
 
-  private String remedy(Rank rank) {
-    if (header.isPaused) {
-      return "delete data, run `dengine service resume` so that timers and consumers free space";
-    }
-    return rank.worksOffBacklog()
-        ? "retry once workers, timers and consumers have freed space"
-        : "delete data";
+  private String whyFull(String type, long bytes) {
+    String remedy =
+        header.isPaused
+            ? "run `dengine service resume` so that timers and consumers free space"
+            : "retry once other calls have freed space";
+    return ("%s needs %d more bytes, but the cluster's data has reached its limit of %d bytes;"
+            + " delete data, %s, or raise limits.max_data_size on all nodes")
+        .formatted(type, bytes, space.limitBytes(), remedy);
   }
 
   private Reply.Rejected outOfQuota(String why) {
@@ -110,41 +99,12 @@ final class Admission {
     return new Reply.Rejected(Reply.Reason.QUOTA, why);
   }
 
-  /// A full feed holds back its producers. Consumers and timers go on until it is jammed, and then
-  /// only a consumer that the feed is waiting for. While the data is over its quota, the feed's
-  /// consumer may be waiting for space, so the calls that free some go on too.
-  private boolean mayPublish(HandlerCall.Source source, Rank rank) {
-    if (source instanceof HandlerCall.OfTimer) {
-      return true; // no timer runs while the feed is jammed
-    }
-    ConsumerCall consumer = consumerOf(source);
-    return !feed.exceeds(consumer == null ? 1 : FeedRows.JAMMED)
-        || (rank.worksOffBacklog() && rank != Rank.DRAINING && space.dataIsOverQuota())
-        || (consumer != null && consumer.passes(monitor));
-  }
-
-  private static @Nullable ConsumerCall consumerOf(HandlerCall.Source source) {
-    return source instanceof HandlerCall.OfCommand command ? command.request().consumer() : null;
-  }
-
-  private static Rank rankOf(HandlerCall.Source source, Demand demand, boolean addsNeededEvents) {
-    CallRows.Counts rows = demand.rows;
-    boolean removes = rows.removed() > 0 || demand.timers < 0;
-    boolean isFromOutside = source instanceof HandlerCall.OfRequest && consumerOf(source) == null;
-    if (rows.added() > rows.removed()) {
-      boolean mayTakeJob = rows.changed() > 0 && demand.timers > 0;
-      return removes ? Rank.CHANGING : isFromOutside && !mayTakeJob ? Rank.ORDINARY : Rank.ADDING;
-    }
-    if (removes && demand.timers <= 0) {
-      return Rank.REMOVING;
-    }
-    if (!isFromOutside) {
-      return Rank.DRAINING;
-    }
-    boolean touchesRows = removes || rows.changed() > 0;
-    if (demand.timers > 0) {
-      return touchesRows ? Rank.CLAIMING : Rank.ORDINARY;
-    }
-    return touchesRows && demand.data > 0 && !addsNeededEvents ? Rank.CHANGING : Rank.PUBLISHING;
+  /// In a full cluster, the feed's consumer may be waiting for space that only a call with an event
+  /// can free, so the allowances of the quota apply instead of those of the feed.
+  private boolean mayOverfillFeed(
+      Allowances.Type type, long bytes, @Nullable ConsumerCall consumer) {
+    return space.room() < 0
+        || feed.isWithinAllowance(type, bytes)
+        || (consumer != null && (!feed.exceeds(FeedRows.JAMMED) || consumer.passes(monitor)));
   }
 }

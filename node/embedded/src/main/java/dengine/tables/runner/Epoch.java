@@ -201,9 +201,8 @@ final class Epoch<S, E> {
     return timers.due(byWallClock, byWallClock ? timeOfDay : clock.atLeast(now));
   }
 
-  /// Behind a stuck consumer, a timer that renews itself could otherwise fill the store.
   private boolean timersWait() {
-    return header.isPaused || release.obstacle() != null || feed.exceeds(FeedRows.JAMMED);
+    return header.isPaused || release.obstacle() != null;
   }
 
   /// Milliseconds until a timer may be due; [Long#MAX_VALUE] if none will.
@@ -320,7 +319,6 @@ final class Epoch<S, E> {
     if (call.source instanceof HandlerCall.OfTimer(TimerRows.Stored fired)) {
       timerChanges.cancel(fired.timer().id());
     }
-    long timersBefore = timerChanges.count();
     List<byte[]> events = new ArrayList<>();
     for (CallContext.Change change : call.context.changes()) {
       switch (change) {
@@ -334,9 +332,7 @@ final class Epoch<S, E> {
     kept.forEach(writes::put);
     var demand =
         new Admission.Demand(
-            call.rows.counts(),
             call.rows.growth() + timerChanges.growth(),
-            timerChanges.count() - timersBefore,
             FeedRows.bytesOf(events),
             IdempotencyRows.growth(kept),
             call.result.length,

@@ -29,7 +29,7 @@ public interface RunnerHost {
   /// By how many bytes the state may grow until the first voter is full.
   long freeBytes();
 
-  /// By how many bytes the calls that work off a backlog may exceed the quota of any voter.
+  /// The bytes above the quota of any voter from which the [Allowances] are taken.
   default long reserveBytes() {
     Capacity own = capacity();
     return own.isLimited() ? Math.min(own.limitBytes(), own.lastingBytes() + freeBytes()) / 16 : 0;

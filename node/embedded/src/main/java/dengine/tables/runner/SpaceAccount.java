@@ -10,55 +10,22 @@ import java.util.function.Supplier;
 /// timers, events, result and idempotency key of each call before the call takes effect.
 /// Thread-safe.
 ///
-/// Ordinary calls must fit into the quota. A *reserve* lies above it, so that it takes nothing from
-/// the application, and is there in a cluster that is already full. Events that no consumer needs
-/// are *spare*: they take at most half of what the data leaves free.
+/// The store's size lags behind the calls, so their bytes are *claimed* until it has applied them.
+/// Claims are read before that size, and so a batch may count twice, but is never missed. Events
+/// that no consumer needs are *spare*: they take at most half of what the data leaves free.
+///
+/// A call that does not fit into the quota draws on the [Allowances]. Their *reserve* lies above
+/// the quota, so that it takes nothing from the application. Events are charged only while their
+/// consumers are behind. For example, a call that removes a row of 500 bytes and publishes 200 then
+/// frees 300 bytes at once, and the other 200 when the feed drops its event.
 public final class SpaceAccount {
-
-  /// How much of the reserve a call may use. Work moves from lower ranks to higher ones, so a stage
-  /// cannot use up the space that the next one needs.
-  enum Rank {
-    /// A command that adds rows or timers.
-    ORDINARY(0),
-    /// A command that adds no rows, but events.
-    PUBLISHING(1),
-    /// A timer or a consumer's command that adds rows, or a command that also changes a row and
-    /// sets a timer, as when a worker records its lease on a job.
-    ADDING(2),
-    /// A command that only enlarges rows, or that replaces some with more.
-    CHANGING(3),
-    /// A command that changes or moves rows and sets a timer, as when a worker takes a job.
-    CLAIMING(4),
-    /// A timer or a consumer's command that adds no rows.
-    DRAINING(6),
-    /// It removes rows or timers, and adds no more than it removes.
-    REMOVING(8);
-
-    private final int eighths;
-
-    Rank(int eighths) {
-      this.eighths = eighths;
-    }
-
-    /// Whether such calls lead to removals, and add no rows themselves.
-    boolean worksOffBacklog() {
-      return eighths >= CLAIMING.eighths;
-    }
-  }
-
   /// What one call adds to the store.
   ///
   /// @param data what stays until a later call removes it; may be negative
   /// @param events those that a consumer needs
   /// @param passing what has a limit of its own, such as a result
   record Claim(
-      Rank rank,
-      boolean isOfConsumer,
-      long data,
-      long events,
-      long passing,
-      Collection<Write> writes) {
-
+      boolean isOfConsumer, long data, long events, long passing, Collection<Write> writes) {
     long needed() {
       return data + events;
     }
@@ -77,7 +44,7 @@ public final class SpaceAccount {
   /// The bytes of the events that a consumer still needs.
   private final AtomicLong unconsumed = new AtomicLong();
 
-  private final Overdrafts overdrafts = new Overdrafts();
+  private final Allowances allowances = new Allowances();
   private final AtomicLong spare = new AtomicLong();
   private final AtomicInteger feeds = new AtomicInteger();
   private final AtomicInteger runners = new AtomicInteger();
@@ -101,9 +68,8 @@ public final class SpaceAccount {
     /// The part of the feed that a consumer needs.
     private long ownUnconsumed;
 
-    /// What calls have freed, but have filled again with events for a jammed feed. It repays no
-    /// overdraft until the jam ends, or taking a job and giving it back could repeat without limit.
-    private long withheld;
+    /// The events in the feed that were not charged in a full cluster, and so repay nothing.
+    private long uncharged;
 
     private Share(RunnerHost host, long standardFeedBytes) {
       this.host = host;
@@ -118,9 +84,9 @@ public final class SpaceAccount {
       return Math.min(UNLIMITED, host.freeBytes());
     }
 
-    /// Whether the data would exceed the quota even if all consumers had caught up.
-    boolean dataIsOverQuota() {
-      return claimed.get() - unconsumed.get() > freeBytes();
+    /// Whether calls are drawing on their allowances.
+    boolean isOverdrawn() {
+      return allowances.isInUse();
     }
 
     /// By how much the data may still grow, once the spare events have made way.
@@ -149,52 +115,59 @@ public final class SpaceAccount {
     }
 
     /// Claims a call's space until it is [#release]d, and returns whether there is enough.
-    ///
-    /// @param type supplies the name of the call's record
-    boolean claim(Claim call, Supplier<String> type) {
+    boolean claim(Claim call, Supplier<Allowances.Type> type) {
       // Before the store's size, so that a batch that is being applied is never left out of both.
       long pending = claimed.addAndGet(call.bytes()) - call.passing;
-      if (call.needed() > 0 && !fits(call, pending, type)) {
+      if ((call.needed() > 0 || allowances.isInUse()) && !fits(call, pending, type)) {
         claimed.addAndGet(-call.bytes());
         return false;
-      }
-      if (call.data < 0) {
-        long refilled = call.events > 0 && isJammed() ? Math.min(call.events, -call.data) : 0;
-        withheld += refilled;
-        overdrafts.noteRemovals(this, call.writes);
-        overdrafts.repay(-call.data - refilled);
       }
       ownClaims += call.bytes();
       return true;
     }
 
-    private boolean isJammed() {
-      return ownUnconsumed > FeedRows.JAMMED * maxFeedBytes();
-    }
-
-    private boolean fits(Claim call, long pending, Supplier<String> type) {
-      long missing = pending - freeBytes();
-      if (missing <= 0) {
-        overdrafts.repay(UNLIMITED);
+    private boolean fits(Claim call, long pending, Supplier<Allowances.Type> type) {
+      long excess = pending - freeBytes();
+      long reserve = excess > 0 ? host.reserveBytes() : 0;
+      excess -= Math.min(spare.get(), reserve);
+      if (excess <= Math.max(0, call.needed())) {
+        allowances.reset();
+      }
+      if (excess <= 0) {
         return true;
       }
-      long reserve = host.reserveBytes();
-      long allowed = Math.min(spare.get(), reserve) + reserve / 8 * call.rank.eighths;
-      // A consumer frees the space of the waiting events by going on, unless it multiplies them.
-      long waiting = unconsumed.get();
-      if (missing <= allowed + (call.isOfConsumer ? Math.min(waiting, 2 * reserve) : 0)) {
-        return true;
-      }
-      // Events only take their space for good behind a consumer that is stuck.
-      boolean eventsFit =
-          call.events == 0
-              || ownUnconsumed + ownClaims <= reserve / 8
-              || (call.isOfConsumer && waiting <= 2 * reserve);
-      if (!eventsFit || call.rank == Rank.ORDINARY) {
+      boolean consumersKeepUp = ownUnconsumed + ownClaims <= reserve / 8;
+      long bytes = consumersKeepUp ? call.data : call.needed();
+      if (bytes > 0 && !mayExceed(call, type.get(), bytes, excess)) {
         return false;
       }
-      return call.data <= 0
-          || overdrafts.draw(new Overdrafts.Debtor(this, type.get()), call, reserve / 64);
+      uncharged += consumersKeepUp ? call.events : 0;
+      allowances.noteRemovals(this, call.writes);
+      if (bytes > 0) {
+        allowances.charge(type.get(), bytes, call.writes);
+      } else {
+        allowances.repay(-bytes);
+      }
+      return true;
+    }
+
+    private boolean mayExceed(Claim call, Allowances.Type type, long bytes, long excess) {
+      long reserve = host.reserveBytes();
+      // A consumer frees the space of the waiting events by going on, unless it multiplies them.
+      long waiting = unconsumed.get();
+      if (call.isOfConsumer
+          && (excess <= reserve / 2 + Math.min(waiting, 2 * reserve)
+              || (call.data <= 0 && waiting <= 2 * reserve))) {
+        return true;
+      }
+      return Math.min(bytes, excess) <= 2 * reserve
+          && allowances.permits(type, bytes, excess, reserve);
+    }
+
+    /// The feed has dropped events that its consumers have processed.
+    void eventsDropped(long bytes) {
+      allowances.repay(bytes - uncharged);
+      uncharged = Math.max(0, uncharged - bytes);
     }
 
     /// The store has applied a batch with these claims.
@@ -234,10 +207,6 @@ public final class SpaceAccount {
       unconsumed.addAndGet(bytes - unneeded - ownUnconsumed);
       ownUnconsumed = bytes - unneeded;
       feedBytes = bytes;
-      if (withheld > 0 && !isJammed()) {
-        overdrafts.repay(withheld);
-        withheld = 0;
-      }
     }
 
     /// Whether data needs the space of this service's spare events. Any thread.
@@ -251,7 +220,7 @@ public final class SpaceAccount {
 
     void close() {
       release(ownClaims);
-      overdrafts.forget(this);
+      allowances.forget(this);
       unconsumed.addAndGet(-ownUnconsumed);
       spare.addAndGet(-ownSpare);
       ownSpare = 0;

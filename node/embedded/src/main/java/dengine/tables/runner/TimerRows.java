@@ -181,11 +181,6 @@ public final class TimerRows {
       return bytes;
     }
 
-    /// By how many the pending timers grow.
-    long count() {
-      return count;
-    }
-
     void commit() {
       header.timers += count;
       header.failedTimers += failed;

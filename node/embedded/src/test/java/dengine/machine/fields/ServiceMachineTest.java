@@ -299,7 +299,8 @@ final class ServiceMachineTest {
     run.tick(50);
 
     assertThat(run.machine.eventsAfter(0, 100)).hasSize(20);
-    assertThatThrownBy(() -> run.monitor.requireSpace(arm("b", 1)))
+    run.monitor.requireSpace(arm("b", 1));
+    assertThatThrownBy(() -> run.monitor.requireSpace(new Alarms.Say("x")))
         .isInstanceOf(RateLimitedException.class)
         .hasMessageContaining("\"mail\" is 20 events behind");
     assertThat(run.rung()).isEmpty();
@@ -308,7 +309,7 @@ final class ServiceMachineTest {
     run.apply(new ServiceEntry.MoveConsumer("mail", 20));
     run.apply(new ServiceEntry.MoveConsumer("mail", 3));
 
-    run.monitor.requireSpace(arm("b", 1));
+    run.monitor.requireSpace(new Alarms.Say("x"));
     assertThat(run.monitor.summary().consumers()).isEqualTo(Map.of("mail", 20L));
     assertThat(run.rung()).hasSize(1);
   }

@@ -3,7 +3,6 @@ package dengine.tables.runner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.tables.runner.SpaceAccount.Claim;
-import dengine.tables.runner.SpaceAccount.Rank;
 import dengine.tables.runner.SpaceAccount.Share;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -49,7 +48,8 @@ final class SpaceAccountTest {
   }
 
   private static boolean claim(Share share, long bytes) {
-    return share.claim(new Claim(Rank.ORDINARY, false, bytes, 0, 0, List.of()), () -> "Put");
+    return share.claim(
+        new Claim(false, bytes, 0, 0, List.of()), () -> new Allowances.Type(share, "Put", false));
   }
 
   private long readFreeBytesThenApply() {
@@ -67,7 +67,7 @@ final class SpaceAccountTest {
         (proxy, method, arguments) ->
             switch (method.getName()) {
               case "freeBytes" -> readFreeBytesThenApply();
-              case "reserveBytes" -> LIMIT / 16;
+              case "reserveBytes" -> 0L;
               default -> throw new UnsupportedOperationException(method.getName());
             };
     Class<?>[] types = {RunnerHost.class};

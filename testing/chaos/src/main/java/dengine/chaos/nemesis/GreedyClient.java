@@ -6,6 +6,7 @@ import dengine.api.KeyRange;
 import dengine.api.QuotaExceededException;
 import dengine.api.RateLimitedException;
 import dengine.chaos.cluster.TestClient;
+import dengine.testkit.simulation.workload.QuotaBound;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -80,7 +81,7 @@ public final class GreedyClient implements AutoCloseable {
     } catch (DEngineException otherFault) {
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
     }
-    if (storedBytes > quotaBytes) {
+    if (storedBytes > QuotaBound.of(quotaBytes, LARGEST_VALUE)) {
       failure = Optional.of("a quota of %d bytes let %d in".formatted(quotaBytes, storedBytes));
     }
     return false;

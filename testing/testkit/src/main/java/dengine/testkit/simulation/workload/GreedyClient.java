@@ -43,11 +43,6 @@ final class GreedyClient implements Activity {
   private static final Bytes VALUE = Bytes.wrap(new byte[500]);
   private static final int BURST = 4;
 
-  /// The quota is checked before a write is in the log. Writes in flight count with their encoded
-  /// size only, and not at all after their deadline or a change of leader. This allows for one
-  /// burst, and for what the other clients write while a leader cannot commit for two seconds.
-  private static final long OVERSHOOT_BYTES = 16 << 10;
-
   private final SimulatedCluster cluster;
   private final RandomGenerator random;
   private final ExpectedChanges ledger;
@@ -193,7 +188,7 @@ final class GreedyClient implements Activity {
   private void checkSize(SimulatedMachine machine) {
     SystemUnderTest.RunningNode running = machine.running();
     long used = running == null ? 0 : running.node().capacity().lastingBytes();
-    if (used > limits.largestQuota() + OVERSHOOT_BYTES) {
+    if (used > QuotaBound.of(limits.largestQuota(), (long) BURST * VALUE.length())) {
       cluster.checker().check(false, machine, "holds " + used + " bytes, far above every quota");
     }
   }

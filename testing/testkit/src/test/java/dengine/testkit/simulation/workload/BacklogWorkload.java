@@ -2,6 +2,7 @@ package dengine.testkit.simulation.workload;
 
 import static dengine.testkit.simulation.scenario.RunParameters.MILLI;
 
+import dengine.api.ClusterVersionException;
 import dengine.api.InvalidRequestException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.QuotaExceededException;
@@ -11,9 +12,13 @@ import dengine.api.service.Command;
 import dengine.api.service.Event;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedService;
+import dengine.engine.Completion;
 import dengine.grpc.service.ReplicatedService;
 import dengine.kv.Footprint;
+import dengine.kv.rows.RowBatch;
 import dengine.machine.service.Capacities;
+import dengine.machine.service.ConsumerThreads;
+import dengine.tables.runner.RunnerHost;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.machine.NodeProcess;
 import dengine.testkit.simulation.machine.SimulatedCluster;
@@ -44,6 +49,7 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
 
   private static final long SWEEP_NANOS = 60 * MILLI;
   private static final int SWEEPS = 8;
+  private static final int MAX_JOB_CHARS = 2000;
   private static final Duration DEADLINE = Duration.ofSeconds(3);
 
   /// Longer than the longest pause between the attempts of a timer or a consumer.
@@ -60,6 +66,8 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
   private final TableNodes nodes;
   private final boolean hasWorkers;
   private final boolean hasSweeps;
+  private final Workshop.Style style;
+  private final boolean consumersUseOtherThreads;
   private final Map<Integer, Services> services = new HashMap<>();
   private final Map<String, String> stamps = new HashMap<>();
   private boolean hasConsumers;
@@ -68,6 +76,8 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
   private boolean over;
   private String error = "";
   private String lastRefusal = "none";
+  private long takeovers;
+  private long mostTakeovers;
   private long jobs;
   private long added;
   private long sweeps;
@@ -83,6 +93,8 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
         new TableNodes(cluster, new Capacities(4, random.nextBoolean() ? 600 : 1 << 20, 1));
     this.hasWorkers = random.nextBoolean();
     this.hasSweeps = random.nextInt(3) == 0;
+    this.style = Workshop.Style.values()[random.nextInt(Workshop.Style.values().length)];
+    this.consumersUseOtherThreads = random.nextBoolean();
     Workshop.CLOCK.set(scheduler::now);
   }
 
@@ -103,7 +115,8 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
             .builder(
                 parts,
                 (host, unreliable) ->
-                    bug.around(slow.around(new SmallQuota(unreliable.apply(host), size))))
+                    bug.around(
+                        slow.around(new Takeovers(new SmallQuota(unreliable.apply(host), size)))))
             .service(queue)
             .service(billing)
             .clock(slow)
@@ -123,6 +136,7 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
     private final EmbeddedService<?, Change> target;
     private boolean isPending;
     private long done;
+    private Throwable rejection;
 
     Forwarder(NodeProcess process, EmbeddedService<?, Change> target) {
       this.process = process;
@@ -144,6 +158,9 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
       if (command == null || event.number() == done) {
         return;
       }
+      if (consumersUseOtherThreads) {
+        ConsumerThreads.leave();
+      }
       if (!isPending) {
         isPending = true;
         Runnable submit = () -> submit(target, command, (result, failure) -> ended(event, failure));
@@ -153,11 +170,13 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
           submit.run();
         }
       }
-      throw new IllegalStateException("the command is pending");
+      throw new IllegalStateException(
+          "the command is pending", bug == BacklogBug.CONSUMERS_HELD_BACK ? null : rejection);
     }
 
     private void ended(Event<Change> event, Throwable failure) {
       isPending = false;
+      rejection = failure;
       lastRefusal = failure == null ? lastRefusal : event + ": " + failure;
       done = failure == null ? event.number() : done;
     }
@@ -226,7 +245,7 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
           new Workshop.StartSweeps(SWEEPS),
           (result, failure) -> sweepsStarted |= failure == null);
     } else {
-      var add = new Workshop.Add(++jobs, "x".repeat(random.nextInt(2000)));
+      var add = new Workshop.Add(++jobs, "x".repeat(random.nextInt(MAX_JOB_CHARS)));
       submit(cluster.anyone(random), add, (result, failure) -> added += failure == null ? 1 : 0);
     }
   }
@@ -234,12 +253,12 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
   private void work(SimulatedMachine machine) {
     submit(
         machine,
-        new Workshop.Take(),
+        new Workshop.Take(style),
         (job, failure) -> {
           if (failure == null && job.isPresent() && (over || random.nextInt(5) > 0)) {
             scheduler.in(
                 1 + random.nextLong(50 * MILLI),
-                () -> submit(machine, new Workshop.Finish(job.get()), (result, late) -> {}));
+                () -> submit(machine, new Workshop.Finish(job.get(), style), (result, late) -> {}));
           }
         });
   }
@@ -281,14 +300,33 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
     }
   }
 
-  /// The reserve comes on top of the quota, and so do the results of the last batch.
+  /// Counts the takeovers of the queue since the store was last within its quota.
+  private final class Takeovers extends ForwardingHost {
+    Takeovers(RunnerHost node) {
+      super(node);
+    }
+
+    @Override
+    public void propose(byte[] command, Completion done) {
+      RowBatch batch = TablesBug.parse(command);
+      if (batch.sequence() == 1 && batch.service().equals("jobs")) {
+        takeovers = freeBytes() >= 0 ? 0 : takeovers + 1;
+        mostTakeovers = Math.max(mostTakeovers, takeovers);
+      }
+      node.propose(command, done);
+    }
+  }
+
+  /// The reserve comes on top of the quota, and so do the results of the last batch. A new runner
+  /// renews the allowances, which admits one more job.
   private void checkStore(Services node) {
     long bytes = SmallQuota.usedBytes(node.engine.store().footprint());
     for (String service : List.of("jobs", "billing")) {
       HeaderCheck.verify(node.engine, service);
       bytes -= HeaderCheck.callerBytes(node.engine, service);
     }
-    check(bytes <= SmallQuota.BYTES * 5 / 4, "the store has grown to " + bytes + " bytes");
+    long most = SmallQuota.BYTES * 5 / 4 + mostTakeovers * MAX_JOB_CHARS;
+    check(bytes <= most, "the store has grown to " + bytes + " bytes");
   }
 
   @Override
@@ -302,13 +340,16 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
     consumersFail = false;
   }
 
+  /// A cluster has no tables until each of its founders has run. Its backlog must still drain once
+  /// all nodes are back.
   @Override
   public boolean isServed() {
     List<Boolean> ended = new ArrayList<>();
     submit(
         cluster.someLeader(random),
         new Workshop.Ping(),
-        (result, failure) -> ended.add(failure == null));
+        (result, failure) ->
+            ended.add(failure == null || failure instanceof ClusterVersionException));
     runUntilAny(ended);
     return ended.contains(true);
   }
@@ -338,7 +379,8 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
     while (last.isEmpty() || last.getFirst().added() != last.getLast().closed()) {
       check(
           scheduler.now() < end,
-          "the backlog does not drain: %s; last refused: %s".formatted(last, lastRefusal));
+          "the backlog does not drain with %s: %s; last refused: %s"
+              .formatted(style, last, lastRefusal));
       if (last.isEmpty() || last.getFirst().paid() < last.getFirst().added()) {
         work(cluster.someLeader(random));
       }

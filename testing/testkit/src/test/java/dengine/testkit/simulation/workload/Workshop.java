@@ -47,9 +47,21 @@ final class Workshop {
 
   record Add(long job, String text) implements Command<Void> {}
 
-  record Take() implements Command<Optional<Long>> {}
+  /// The ways in which applications take a job.
+  enum Style {
+    /// Moves its row, and sets a timeout.
+    MOVE,
+    /// Only adds a row, like a producer.
+    CLAIM,
+    /// Adds a copy, which is as large as what the producer has added.
+    COPY,
+    /// Only sets a timer.
+    TIMER
+  }
 
-  record Finish(long job) implements Command<Void> {}
+  record Take(Style style) implements Command<Optional<Long>> {}
+
+  record Finish(long job, Style style) implements Command<Void> {}
 
   record Charge(long event, long job) implements Command<Void> {}
 
@@ -75,6 +87,8 @@ final class Workshop {
   record Count() implements Query<Totals> {}
 
   record Timeout(long job) {}
+
+  record Reminder() {}
 
   /// A slow timer that is due again as soon as it has run.
   record Sweep(int id) {}
@@ -103,6 +117,7 @@ final class Workshop {
               sweep.run();
               schedule(due, context);
             })
+        .timer(Reminder.class, (jobs, due, context) -> {})
         .timer(Timeout.class, (jobs, due, context) -> move(due.job, jobs.taken, jobs.ready))
         .query(Count.class, (jobs, count) -> jobs.totals.get().orElse(Totals.NONE));
   }
@@ -128,8 +143,15 @@ final class Workshop {
     Optional<Long> first = jobs.ready.rows().first().map(Row::key);
     first.ifPresent(
         job -> {
-          move(job, jobs.ready, jobs.taken);
-          context.schedule("job-" + job, VISIBILITY, new Timeout(job));
+          switch (take.style) {
+            case MOVE -> {
+              move(job, jobs.ready, jobs.taken);
+              context.schedule("job-" + job, VISIBILITY, new Timeout(job));
+            }
+            case CLAIM -> jobs.taken.put(job, "worker");
+            case COPY -> jobs.taken.put(job, jobs.ready.get(job).orElseThrow());
+            case TIMER -> context.schedule("job-" + job, VISIBILITY, new Reminder());
+          }
         });
     return first;
   }
@@ -140,8 +162,8 @@ final class Workshop {
   }
 
   private static void finish(Jobs jobs, Finish finish, Context<Change> context) {
-    if (jobs.taken.get(finish.job).isEmpty()) {
-      throw new CommandRejectedException("the job has timed out");
+    if (!(finish.style == Style.MOVE ? jobs.taken : jobs.ready).remove(finish.job)) {
+      throw new CommandRejectedException("the job has timed out, or is finished");
     }
     jobs.taken.remove(finish.job);
     context.cancel("job-" + finish.job);

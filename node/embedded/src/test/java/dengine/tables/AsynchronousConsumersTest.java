@@ -1,0 +1,76 @@
+package dengine.tables;
+
+import static dengine.tables.TablesCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dengine.api.RateLimitedException;
+import dengine.api.service.Command;
+import dengine.api.service.ServiceClient;
+import dengine.machine.Service;
+import dengine.machine.Table;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// A consumer that submits its commands from another thread drains a full feed, while a producer
+/// takes all the space that it can get.
+final class AsynchronousConsumersTest {
+  @TempDir Path directory;
+
+  record Shop(Table<Long, String> unused) {}
+
+  record Order() implements Command<Void> {}
+
+  record MarkSent(int chars) implements Command<Void> {}
+
+  record Change(boolean needsMail, String text) {}
+
+  private static final Service<Shop, Change> SHOP =
+      Service.transactional("shop", Shop.class, Change.class)
+          .action(
+              Order.class,
+              (shop, it, context) -> context.publish(new Change(true, "x".repeat(200))))
+          .action(
+              MarkSent.class,
+              (shop, it, context) -> context.publish(new Change(false, "x".repeat(it.chars))));
+
+  private static int orderUntilFull(ServiceClient<?> shop) {
+    return FullServiceTest.repeatUntil(RateLimitedException.class, i -> shop.submit(new Order()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2000})
+  void itGoesOnAndTheFeedStaysBounded(int eventChars) {
+    try (var cluster = new TablesCluster(directory, 1)) {
+      cluster.customize((id, node) -> node.tuning(FullServiceTest.SMALL_FEED)).startAll(SHOP);
+      var shop = cluster.node(1).service(SHOP);
+      AtomicInteger orders = new AtomicInteger(1);
+      AtomicInteger sent = new AtomicInteger();
+      AtomicInteger mostWaiting = new AtomicInteger();
+      shop.consume(
+          "mail",
+          event -> {
+            if (sent.get() < 60) {
+              CompletableFuture.runAsync(
+                      () -> orders.addAndGet(orderUntilFull(shop)), Thread.ofPlatform()::start)
+                  .join();
+              mostWaiting.accumulateAndGet(orders.get() - sent.get(), Math::max);
+            }
+            if (event.value().needsMail) {
+              CompletableFuture.runAsync(
+                      () -> shop.submit(new MarkSent(eventChars)), Thread.ofPlatform()::start)
+                  .join();
+              sent.incrementAndGet();
+            }
+          });
+      shop.submit(new Order());
+
+      await().atMost(PATIENCE).until(() -> sent.get() > 10 && sent.get() == orders.get());
+      assertThat(mostWaiting.get()).as("orders, of which the feed holds 12").isLessThan(24);
+    }
+  }
+}
