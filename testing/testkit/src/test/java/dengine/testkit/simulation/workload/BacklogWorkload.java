@@ -2,7 +2,6 @@ package dengine.testkit.simulation.workload;
 
 import static dengine.testkit.simulation.scenario.RunParameters.MILLI;
 
-import dengine.api.ClusterVersionException;
 import dengine.api.InvalidRequestException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.QuotaExceededException;
@@ -344,12 +343,13 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
   /// all nodes are back.
   @Override
   public boolean isServed() {
+    SimulatedMachine leader = cluster.someLeader(random);
+    if (leader.leads() && leader.running().node().replicas().version().stateMachine() == 1) {
+      cluster.coverage().hit("founder missing");
+      return true;
+    }
     List<Boolean> ended = new ArrayList<>();
-    submit(
-        cluster.someLeader(random),
-        new Workshop.Ping(),
-        (result, failure) ->
-            ended.add(failure == null || failure instanceof ClusterVersionException));
+    submit(leader, new Workshop.Ping(), (result, failure) -> ended.add(failure == null));
     runUntilAny(ended);
     return ended.contains(true);
   }
