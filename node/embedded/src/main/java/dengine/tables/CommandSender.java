@@ -10,6 +10,7 @@ import dengine.api.RateLimitedException;
 import dengine.api.lock.BargingLock;
 import dengine.engine.Node;
 import dengine.engine.memory.MemoryShare;
+import dengine.engine.replica.SupportedVersions;
 import dengine.machine.service.CommandType;
 import dengine.machine.service.ConsumerCall;
 import dengine.machine.service.Outcome;
@@ -314,9 +315,10 @@ final class CommandSender {
     }
     if (node.role().leader() != 0 && node.hasCaughtUp() && !NodeRunnerHost.supportsTables(node)) {
       return new ClusterVersionException(
-          ("cluster version %s is too old for services with tables; start and upgrade all members,"
+          ("cluster version %s is too old for services with tables; %s,"
                   + " and run `dengine upgrade` if the upgrade is held back")
-              .formatted(node.committedMembership().membership().version()));
+              .formatted(
+                  node.committedMembership().membership().version(), SupportedVersions.REMEDY));
     }
     return new ClusterUnavailableException("no leader ran the command before its deadline");
   }

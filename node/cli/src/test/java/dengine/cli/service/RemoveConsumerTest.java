@@ -63,7 +63,7 @@ final class RemoveConsumerTest {
       assertThatThrownBy(
               () -> Stream.generate(() -> large).limit(40).forEach(it -> service.submit(it, LONG)))
           .isInstanceOf(RateLimitedException.class)
-          .hasMessageContaining("dengine service remove-consumer");
+          .hasMessageContaining(COMMAND);
 
       assertThat(nodes.run("service", "remove-consumer", "post", "mial", "--accept-data-loss"))
           .isEqualTo(ExitCode.REJECTED);

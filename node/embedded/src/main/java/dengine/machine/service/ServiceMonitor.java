@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class ServiceMonitor {
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
-  final String name;
+  public final String name;
   public final FailureLog log;
   public final CallObserver observer;
   final OutsideWrites outsideWrites;
@@ -169,7 +169,7 @@ public final class ServiceMonitor {
       ConsumerCall consumer = type.consumer();
       // Its own consumers must pass a full feed, or they could never drain it.
       if (consumer == null || !equals(consumer.service())) {
-        throw type.mark(new RateLimitedException(now.whyFeedIsFull(), RETRY_AFTER));
+        throw type.mark(new RateLimitedException(now.whyFeedIsFull(name), RETRY_AFTER));
       }
     }
     if (now.timerBytes() > maxTimerBytes && addTimers.contains(command.getClass())) {

@@ -44,11 +44,6 @@ public record ServiceSummary(
         .toList();
   }
 
-  /// Like [#whyFeedIsFull(String)], with a placeholder for the service's name.
-  public String whyFeedIsFull() {
-    return whyFeedIsFull("SERVICE");
-  }
-
   /// The message for a command that a full feed has refused.
   public String whyFeedIsFull(String service) {
     if (isPaused) {

@@ -54,7 +54,8 @@ final class Admission {
     Supplier<Allowances.Type> type = () -> new Allowances.Type(space, call.name(), isBackground);
     boolean overfillsFeed = demand.events > 0 && feed.exceeds(1);
     if (overfillsFeed && !mayOverfillFeed(type.get(), demand.events, consumer)) {
-      return new Reply.Rejected(Reply.Reason.OVERLOAD, header.summary().whyFeedIsFull());
+      return new Reply.Rejected(
+          Reply.Reason.OVERLOAD, header.summary().whyFeedIsFull(monitor.name));
     }
     boolean freesSpace = demand.data + demand.key + neededEvents <= 0;
     if (demand.key > 0) {

@@ -25,7 +25,9 @@ final class LostFounderSimulationTest {
     var rejected = RowNodes.add(cluster.engine(leader), 1);
     var upgrade = cluster.node(leader).upgrade();
     cluster.await(() -> rejected.isDone() && upgrade.isDone());
-    assertThat(rejected.exceptionNow()).isInstanceOf(ClusterVersionException.class);
+    assertThat(rejected.exceptionNow())
+        .isInstanceOf(ClusterVersionException.class)
+        .hasMessageContaining("dengine member remove");
     assertThat(upgrade.exceptionNow()).hasMessageContainingAll("node 3", "dengine member remove");
 
     if (removes) {
