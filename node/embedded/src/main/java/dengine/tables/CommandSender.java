@@ -50,6 +50,10 @@ final class CommandSender {
   /// @param trace the caller's; empty for none
   record Source(@Nullable CommandType type, @Nullable ConsumerCall consumer, String trace) {
     static final Source NONE = new Source(null, null, "");
+
+    boolean isOnConsumersThread() {
+      return consumer != null && !consumer.isPresumed();
+    }
   }
 
   static final class Call {
@@ -222,7 +226,8 @@ final class CommandSender {
     } else {
       DEngineException rejection = ((Reply.Rejected) reply).toException();
       CommandType type = call.source.type;
-      call.outcome.completeExceptionally(type == null ? rejection : type.mark(rejection));
+      call.outcome.completeExceptionally(
+          type == null || call.source.isOnConsumersThread() ? rejection : type.mark(rejection));
     }
   }
 

@@ -181,19 +181,22 @@ final class ServiceReplicaTest {
     CompletableFuture<Void> gate = new CompletableFuture<>();
     node.consume(
         "count",
-        unused -> {
+        event -> {
           gate.join();
-          node.submit(new Alarms.Add(1));
+          if (event.number() == 1) {
+            node.submit(new Alarms.Say("done"));
+          }
         });
     await().until(() -> !consumers(node).isEmpty());
     node.submit(new Alarms.Say("x".repeat(300)));
-    assertThatThrownBy(() -> node.submit(new Alarms.Add(1)))
+    assertThatThrownBy(() -> node.submit(new Alarms.Say("x")))
         .isInstanceOf(RateLimitedException.class);
+    assertThat(node.submit(new Alarms.Add(1))).isOne();
 
     gate.complete(null);
 
-    await().until(() -> consumers(node).equals(Map.of("count", 1L)));
-    assertThat(node.submit(new Alarms.Add(1))).isEqualTo(2);
+    await().until(() -> consumers(node).equals(Map.of("count", 2L)));
+    node.submit(new Alarms.Say("x"));
   }
 
   private static Map<String, Long> consumers(ServiceReplica<?, ?> node) {

@@ -12,6 +12,7 @@ import dengine.machine.Table;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -43,7 +44,7 @@ final class AsynchronousConsumersTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 2000})
+  @ValueSource(ints = {0, 800})
   void itGoesOnAndTheFeedStaysBounded(int eventChars) {
     try (var cluster = new TablesCluster(directory, 1)) {
       cluster.customize((id, node) -> node.tuning(FullServiceTest.SMALL_FEED)).startAll(SHOP);
@@ -71,6 +72,28 @@ final class AsynchronousConsumersTest {
 
       await().atMost(PATIENCE).until(() -> sent.get() > 10 && sent.get() == orders.get());
       assertThat(mostWaiting.get()).as("orders, of which the feed holds 12").isLessThan(24);
+    }
+  }
+
+  @Test
+  void aProducerThatIsTakenForItIsStillStopped() {
+    try (var cluster = new TablesCluster(directory, 1)) {
+      cluster.customize((id, node) -> node.tuning(FullServiceTest.SMALL_FEED)).startAll(SHOP);
+      var shop = cluster.node(1).service(SHOP);
+      AtomicInteger orders = new AtomicInteger();
+      AtomicInteger attempts = new AtomicInteger();
+      Runnable flood =
+          () -> {
+            orders.addAndGet(orderUntilFull(shop));
+            attempts.incrementAndGet();
+            shop.submit(new Order());
+          };
+      shop.consume(
+          "mail", event -> CompletableFuture.runAsync(flood, Thread.ofPlatform()::start).join());
+      shop.submit(new Order());
+
+      await().atMost(PATIENCE).until(() -> attempts.get() >= 3);
+      assertThat(orders.get()).as("orders, of which the feed holds 12").isLessThan(5 * 12);
     }
   }
 }

@@ -31,11 +31,14 @@ final class ImportedIdsTest {
 
   record NextId() implements Command<Long> {}
 
+  record Place() implements Command<Void> {}
+
   record Insert(long id, String text) implements Command<Void> {}
 
   private static final Service<Shop, Void> SHOP =
       Service.transactional("site", Shop.class)
           .command(NextId.class, (shop, next, context) -> context.index())
+          .action(Place.class, (shop, it, context) -> shop.orders.put(context.index(), "new"))
           .action(Insert.class, (shop, it, context) -> shop.orders.insert(it.id, it.text));
 
   @TempDir Path directory;
@@ -135,17 +138,26 @@ final class ImportedIdsTest {
   }
 
   @Test
-  void whileARollbackIsPossibleOnlyNewKeysAheadOfTheIdsAreRejected() {
-    cluster.node(1).service(SHOP).submit(new Insert(5_000_000, "damaged"));
+  void whileARollbackIsPossibleOnlyACommandThatWouldReplaceARowIsRejected() {
     var held = new TableServices.Tuning(Capacities.STANDARD, ImportedIdsTest::beforeUpgrade);
     cluster.customize((id, node) -> node.tuning(held)).startAll(SHOP);
+    var shop = cluster.node(1).service(SHOP);
+    long id = nextId();
 
-    send(orders(7, 5_000_000, Long.MAX_VALUE));
-    assertThatThrownBy(() -> send(orders(6_000_000).setDryRun(true)))
+    send(orders(id + 2, 5_000_000));
+    assertThatThrownBy(() -> shop.submit(new Place()))
         .hasMessageContainingAll("context.index()", "dengine upgrade");
-    assertThat(nextId()).isLessThan(100_000);
+    shop.submit(new Place());
+    assertThat(nextId()).isEqualTo(id + 4);
 
-    cluster.customize((id, node) -> node.tuning(TableServices.Tuning.STANDARD)).startAll(SHOP);
+    cluster.customize((node, it) -> it.tuning(TableServices.Tuning.STANDARD)).startAll(SHOP);
+    assertThat(nextId()).isEqualTo(5_000_001);
+  }
+
+  @Test
+  void storingARowUnchangedProtectsItToo() {
+    cluster.node(1).service(SHOP).submit(new Insert(5_000_000, "old"));
+
     assertThat(send(orders(5_000_000)).getUnchanged()).isOne();
     assertThat(nextId()).isEqualTo(5_000_001);
   }

@@ -238,6 +238,21 @@ final class QueueShapesTest {
   }
 
   @Test
+  void aWorkerThatKeepsMarkingAndUnmarkingAJobGoesOn() {
+    try (var cluster = cluster()) {
+      var queue = cluster.node(1).service(FIRST);
+      queue.submit(new Add(0, 1, 0));
+      fill(queue);
+      untilFull(i -> queue.submit(new Change(0, 30_000, -1)));
+
+      for (int round = 0; round < 30; round++) {
+        queue.submit(new Clear());
+        assertThat(untilFull(i -> queue.submit(new Change(0, 30_000, -1)))).isPositive();
+      }
+    }
+  }
+
+  @Test
   void workersThatKeepGivingAJobBackWaitForAStuckConsumer() {
     try (var cluster = stoppedCluster()) {
       cluster.customize((id, node) -> node.tuning(FullServiceTest.SMALL_FEED)).startAll(FIRST);

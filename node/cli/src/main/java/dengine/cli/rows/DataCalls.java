@@ -128,12 +128,13 @@ public final class DataCalls implements AutoCloseable {
     return response.getTypesList();
   }
 
-  /// Keeps the service from issuing the ids in the keys that [#check] has seen.
+  /// Keeps the service from issuing the ids in the keys that [#check] has seen. Like a dry run,
+  /// it changes no row, so it can be repeated whatever its outcome.
   void reserveIds() {
     if (highestId.get() > 0) {
       var request =
           ChangeRowsRequest.newBuilder().setService(target.service).setHighestId(highestId.get());
-      var _ = call(Kind.REPEATABLE, node -> node.changeRows(request.build()));
+      var _ = call(Kind.DRY_RUN, node -> node.changeRows(request.build()));
     }
   }
 

@@ -32,6 +32,7 @@ final class ImportWriter {
   /// Returns the number of rows that were skipped because they have appeared since the check.
   long run(StagedRows rows, Stream<List<Row>> ordered) {
     try {
+      calls.reserveIds();
       for (Turn turn : List.of(Turn.FIRST, Turn.SECOND)) {
         writeAll(
             Pipeline.MAX_IN_FLIGHT,

@@ -96,7 +96,6 @@ public final class RowImport implements AutoCloseable {
   public Counts write() {
     ImportCheck check = Objects.requireNonNull(passed, "the file was not checked");
     Counts planned = check.counts();
-    calls.reserveIds();
     long skipped =
         new ImportWriter(calls, existing, progress, planned.added + planned.replaced)
             .run(rows, check.ordered());

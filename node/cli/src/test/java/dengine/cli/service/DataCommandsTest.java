@@ -110,6 +110,7 @@ final class DataCommandsTest {
               public void sendMessage(Q message) {
                 if (message instanceof ChangeRowsRequest it
                     && it.getDryRun() == dryRun
+                    && it.getChangesCount() > 0
                     && !done.getAndSet(true)) {
                   action.run();
                 }

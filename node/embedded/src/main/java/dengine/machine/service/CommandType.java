@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// An allowance is too small for a consumer that publishes more than it consumes, and producers can
 /// use it up if they send the same type. So the commands of a [ConsumerCall] have more room. They
-/// are those on its thread, and the next few of a type whose rejection has made it fail.
+/// are those on its thread. The next few of a type whose rejection has made it fail are *presumed*
+/// to be its own too, unless one of them arrives while it is idle.
 public final class CommandType {
   /// After so many commands from other threads, the consumer has to show its need again.
   private static final int MAX_COMMANDS = 1024;
@@ -61,11 +62,13 @@ public final class CommandType {
 
   /// Looks for a rejection among the causes of a consumer's failure.
   static void noteFailure(ConsumerCall consumer, Throwable failure) {
+    var presumed =
+        new ConsumerCall(consumer.service(), consumer.name(), consumer.isRunning(), true);
     Throwable cause = failure;
     for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
       for (Throwable attached : cause.getSuppressed()) {
         if (attached instanceof Mark mark && mark.type != null) {
-          mark.type.need = new Need(consumer, new AtomicInteger());
+          mark.type.need = new Need(presumed, new AtomicInteger());
         }
       }
     }

@@ -10,7 +10,12 @@ import org.jspecify.annotations.Nullable;
 
 /// A consumer that is processing an event. Its commands help to drain its service's feed, so a
 /// full feed must not hold them back for good; see [CommandType]. Thread-safe.
-public record ConsumerCall(ServiceMonitor service, String name, BooleanSupplier isRunning) {
+///
+/// @param isPresumed whether a command comes from another thread, and so may be a producer's
+public record ConsumerCall(
+    ServiceMonitor service, String name, BooleanSupplier isRunning, boolean isPresumed) {
+  /// A presumed command counts as a consumer's until the feed has so many times its limit.
+  public static final int PRESUMED_LIMITS = 4;
 
   private static final ThreadLocal<@Nullable ConsumerCall> CURRENT = new ThreadLocal<>();
 

@@ -68,7 +68,7 @@ final class FeedConsumer implements EventCursor.Receiver {
     this.action = action;
     this.recorder = recorder;
     this.wake = wake;
-    this.identity = new ConsumerCall(monitor, name, () -> running != null);
+    this.identity = new ConsumerCall(monitor, name, () -> running != null, false);
   }
 
   /// Does the work of a round of the [ServiceWorker], and returns the time of the next one.

@@ -168,7 +168,10 @@ public final class ServiceMonitor {
       CommandType type = typeOf(command);
       ConsumerCall consumer = type.consumer();
       // Its own consumers must pass a full feed, or they could never drain it.
-      if (consumer == null || !equals(consumer.service())) {
+      long ceiling = ConsumerCall.PRESUMED_LIMITS * Capacities.STANDARD.feedBytes();
+      if (consumer == null
+          || !equals(consumer.service())
+          || (consumer.isPresumed() && now.feedBytes() > ceiling)) {
         throw type.mark(new RateLimitedException(now.whyFeedIsFull(name), RETRY_AFTER));
       }
     }

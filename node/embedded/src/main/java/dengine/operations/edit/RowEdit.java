@@ -96,7 +96,7 @@ final class RowEdit {
 
   void write(EditedRow row) throws Fault {
     if (row.value() != null && !row.table().isCell()) {
-      keys.add(row.table().keyParts(row.key()), row.old() == null);
+      keys.add(row.table().keyParts(row.key()));
     }
     long before = call.rows().growth();
     if (row.isUnchanged()) {

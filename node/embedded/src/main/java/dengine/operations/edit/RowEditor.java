@@ -50,7 +50,7 @@ public final class RowEditor implements Editor {
     try {
       ChangeRowsRequest request = ChangeRowsRequest.parseFrom(message);
       var keys = new KeyNumbers();
-      keys.add(request.getHighestId(), false);
+      keys.add(request.getHighestId());
       ChangeRowsResponse response =
           request.getDryRun() && request.hasDescribeTable()
               ? describe(request.getDescribeTable())

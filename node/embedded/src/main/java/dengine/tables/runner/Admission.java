@@ -48,8 +48,7 @@ final class Admission {
   /// Claims the space for a call, or returns why the call must have no effect.
   Reply.@Nullable Rejected admit(HandlerCall<?, ?> call, Demand demand) {
     long neededEvents = header.consumers.isEmpty() ? 0 : demand.events;
-    ConsumerCall consumer =
-        call.source instanceof HandlerCall.OfCommand command ? command.request().consumer() : null;
+    ConsumerCall consumer = consumerOf(call.source);
     boolean isBackground = consumer != null || call.source instanceof HandlerCall.OfTimer;
     Supplier<Allowances.Type> type = () -> new Allowances.Type(space, call.name(), isBackground);
     boolean overfillsFeed = demand.events > 0 && feed.exceeds(1);
@@ -107,5 +106,13 @@ final class Admission {
     return space.room() < 0
         || feed.isWithinAllowance(type, bytes)
         || (consumer != null && (!feed.exceeds(FeedRows.JAMMED) || consumer.passes(monitor)));
+  }
+
+  private @Nullable ConsumerCall consumerOf(HandlerCall.Source source) {
+    ConsumerCall consumer =
+        source instanceof HandlerCall.OfCommand command ? command.request().consumer() : null;
+    return consumer != null && consumer.isPresumed() && feed.exceeds(ConsumerCall.PRESUMED_LIMITS)
+        ? null
+        : consumer;
   }
 }

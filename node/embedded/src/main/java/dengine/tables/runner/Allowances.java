@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /// Gives every type of call a small allowance beyond a limit, which it gets back as space is freed.
 /// The quota has one instance, and so has each feed. Thread-safe.
@@ -33,7 +34,7 @@ final class Allowances {
           .thenComparing(debt -> debt.wasRejected)
           .thenComparingLong(debt -> -debt.lastCharge);
 
-  /// What one call has added, until any of its rows is removed.
+  /// What one call has added, until any of its rows is removed or shrinks.
   private static final class Charge {
     long bytes;
 
@@ -42,15 +43,17 @@ final class Allowances {
     }
   }
 
+  private record Written(int length, Charge charge) {}
+
   private static final class Debt {
     final Type type;
 
     /// The last call that has written a key, by the hash of that key.
-    final LinkedHashMap<Integer, Charge> charges = new LinkedHashMap<>();
+    final LinkedHashMap<Integer, Written> charges = new LinkedHashMap<>();
 
     long bytes;
 
-    /// The part of it whose rows have been removed.
+    /// The part of it whose rows have been removed or have shrunk.
     long undone;
 
     /// Its part of the reserve, which it keeps when the other types have taken the rest.
@@ -63,11 +66,12 @@ final class Allowances {
       this.type = type;
     }
 
-    void undo(int key) {
-      Charge charge = charges.remove(key);
-      if (charge != null) {
-        undone = Math.min(bytes, undone + charge.bytes);
-        charge.bytes = 0;
+    void undo(int key, byte @Nullable [] value) {
+      Written earlier = charges.get(key);
+      if (earlier != null && (value == null || value.length < earlier.length)) {
+        undone = Math.min(bytes, undone + earlier.charge.bytes);
+        earlier.charge.bytes = 0;
+        charges.remove(key);
       }
     }
 
@@ -112,7 +116,7 @@ final class Allowances {
     var charge = new Charge(bytes);
     for (Write write : writes) {
       if (write.value != null) {
-        debt.charges.put(hashOf(write), charge);
+        debt.charges.put(hashOf(write), new Written(write.value.length, charge));
       }
       if (debt.charges.size() > MAX_KEYS) {
         debt.charges.pollFirstEntry();
@@ -133,16 +137,12 @@ final class Allowances {
   }
 
   /// Takes the writes of a call that has taken effect, before it repays anything.
-  void noteRemovals(Object service, Collection<Write> writes) {
-    if (!isInUse) {
-      return;
-    }
-    List<Integer> removed =
-        writes.stream().filter(it -> it.value == null).map(Allowances::hashOf).toList();
-    synchronized (this) {
+  synchronized void noteWrites(Object service, Collection<Write> writes) {
+    for (Write write : writes) {
+      int key = hashOf(write);
       for (Debt debt : debts.values()) {
-        for (Integer key : debt.type.service.equals(service) ? removed : List.<Integer>of()) {
-          debt.undo(key);
+        if (debt.type.service.equals(service)) {
+          debt.undo(key, write.value);
         }
       }
     }

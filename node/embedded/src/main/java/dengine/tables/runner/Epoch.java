@@ -34,10 +34,8 @@ final class Epoch<S, E> {
 
   private static final long SPACE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final String IDS_NEED_UPGRADE =
-      "a new key contains a number that context.index() would issue later as an id, and skipping"
-          + " it needs cluster version 3.8; upgrade all members, and run `dengine upgrade` if the"
-          + " upgrade is held back";
+  /// Limits the log entries of the timers that wait behind a stuck consumer.
+  private static final long FULL_FEED_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /// How a call has ended.
   private sealed interface Ending {}
@@ -83,6 +81,8 @@ final class Epoch<S, E> {
   /// When the last postponed timer is due. They keep their order, so that none of them starves.
   private long lastPostponed;
 
+  private long timersResumeAt = Long.MIN_VALUE;
+
   /// The number of batches so far.
   long sequence;
 
@@ -101,7 +101,7 @@ final class Epoch<S, E> {
     this.id = id;
     this.clock = clock;
     this.header = Header.read(rows.layer);
-    this.ids = new Ids(rows, header, id);
+    this.ids = new Ids(rows, header, id, parts.host()::skipsIds);
     this.callers = new CallerRows(rows, header, parts.capacities().callers());
     this.timers = new TimerRows(rows, header);
     this.keys = new IdempotencyRows(rows, header, service, clock.atMost(clock.appliedAt()));
@@ -190,7 +190,7 @@ final class Epoch<S, E> {
 
   /// A timer that is due; null if there is none.
   TimerRows.@Nullable Stored dueTimer(long now) {
-    if (timersWait()) {
+    if (timersWait() || now < timersResumeAt) {
       return null;
     }
     TimerRows.Stored due = dueTimer(wallClockFirst, now);
@@ -209,6 +209,9 @@ final class Epoch<S, E> {
   long millisToNextTimer(long now) {
     if (timersWait() || header.timers == 0) {
       return Long.MAX_VALUE;
+    }
+    if (now < timersResumeAt) {
+      return 1 + TimeUnit.NANOSECONDS.toMillis(timersResumeAt - now);
     }
     return Math.min(
         timers.earliest(false) - clock.atLeast(now),
@@ -255,7 +258,12 @@ final class Epoch<S, E> {
           case Applied() -> rows.open.timersFired++;
           case Thrown(Throwable cause) -> retry(call, timer, cause, now);
           // It only lacks space or an index. As a failed timer, an operator might cancel it.
-          case Refused unused -> postpone(timer, SPACE_PAUSE_NANOS, now);
+          case Refused(Reply.Rejected why) -> {
+            postpone(timer, SPACE_PAUSE_NANOS, now);
+            if (why.reason() == Reply.Reason.OVERLOAD) {
+              timersResumeAt = now + FULL_FEED_PAUSE_NANOS;
+            }
+          }
         }
       }
     }
@@ -284,11 +292,6 @@ final class Epoch<S, E> {
       String why = call.invalid.getMessage() + "; the leader may run an earlier release";
       return new Refused(new Reply.Rejected(Reply.Reason.INVALID, why));
     }
-    if (call.edited != null
-        && call.edited.keys().highestAdded > ids.last()
-        && !parts.host().skipsIds()) {
-      return new Refused(new Reply.Rejected(Reply.Reason.INVALID, IDS_NEED_UPGRADE));
-    }
     try {
       return call.edited != null && call.edited.isVoid() ? new Applied() : takeEffect(call, now);
     } catch (TooLargeException tooLarge) {
@@ -315,6 +318,9 @@ final class Epoch<S, E> {
 
   private Ending takeEffect(HandlerCall<S, E> call, long now) throws TooLargeException {
     Layer writes = call.rows.finish();
+    if (call.edited == null && ids.isInReplacedKey(writes.writes())) {
+      return new Refused(new Reply.Rejected(Reply.Reason.UNAVAILABLE, Ids.NEED_UPGRADE));
+    }
     TimerRows.Changes timerChanges = timers.change(writes);
     if (call.source instanceof HandlerCall.OfTimer(TimerRows.Stored fired)) {
       timerChanges.cancel(fired.timer().id());
@@ -350,16 +356,9 @@ final class Epoch<S, E> {
     indexes.written(call.rows);
     events.forEach(feed::add);
     if (call.edited != null) {
-      skipIds(call.edited.keys());
+      ids.avoid(call.edited.keys());
     }
     return new Applied();
-  }
-
-  private void skipIds(KeyNumbers keys) {
-    ids.avoidLarge(keys);
-    if (parts.host().skipsIds()) {
-      ids.continueAbove(keys.highestSmall());
-    }
   }
 
   private List<RowBatch.Write> keyWrites(HandlerCall<S, E> call, Outcome outcome, long now) {

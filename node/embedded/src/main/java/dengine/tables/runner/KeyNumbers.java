@@ -9,27 +9,24 @@ import java.util.TreeSet;
 public final class KeyNumbers {
   final NavigableSet<Long> all = new TreeSet<>();
 
-  /// Like [#highestSmall], of the rows that did not exist before.
-  long highestAdded;
-
   /// Adds the numbers in a key.
   ///
   /// @param key a single value, or a map with the components of a record
-  public void add(Object key, boolean isNewRow) {
+  public void add(Object key) {
     switch (key) {
-      case Long number -> addNumber(number < 0 ? -number : number, isNewRow);
-      case String text -> addDigits(text, isNewRow);
-      case Map<?, ?> components -> components.values().forEach(part -> add(part, isNewRow));
+      case Long number -> addNumber(number < 0 ? -number : number);
+      case String text -> addDigits(text);
+      case Map<?, ?> components -> components.values().forEach(this::add);
       default -> {}
     }
   }
 
-  private void addDigits(String text, boolean isNewRow) {
+  private void addDigits(String text) {
     long number = 0; // negative after an overflow
     for (int i = 0; i <= text.length(); i++) {
       int digit = i < text.length() ? text.charAt(i) - '0' : -1;
       if (digit < 0 || digit > 9) {
-        addNumber(number, isNewRow);
+        addNumber(number);
         number = 0;
       } else {
         number = number < 0 || number > (Long.MAX_VALUE - digit) / 10 ? -1 : 10 * number + digit;
@@ -37,12 +34,9 @@ public final class KeyNumbers {
     }
   }
 
-  private void addNumber(long number, boolean isNewRow) {
+  private void addNumber(long number) {
     if (number > 0) {
       all.add(number);
-    }
-    if (isNewRow && number < Ids.LARGE) {
-      highestAdded = Math.max(highestAdded, number);
     }
   }
 

@@ -142,7 +142,7 @@ public final class SpaceAccount {
         return false;
       }
       uncharged += consumersKeepUp ? call.events : 0;
-      allowances.noteRemovals(this, call.writes);
+      allowances.noteWrites(this, call.writes);
       if (bytes > 0) {
         allowances.charge(type.get(), bytes, call.writes);
       } else {

@@ -22,7 +22,7 @@ public enum DataToolsBug {
   SIZE_NOT_MAINTAINED,
   /// A batch without events does not delete index entries.
   INDEX_NOT_MAINTAINED,
-  /// A new runner does not learn which ids the imports have taken.
+  /// A new runner does not learn how far the imports have moved the ids.
   ID_OFFSET_NOT_STORED,
   /// An edit succeeds without its change of a row that exists.
   EDIT_PARTLY_LOST,

@@ -71,9 +71,8 @@ final class DepotHistory {
   /// The last batch that has left the service paused, and the last that has not.
   private final Map<Boolean, Integer> lastPaused = new HashMap<>();
 
-  /// Of those that have been issued, or that earlier batches have stored in keys.
   private long highestId;
-
+  private long highestKey;
   private Revision now;
   private int batches;
   private int lastServiceDrop;
@@ -95,7 +94,7 @@ final class DepotHistory {
     List<Write> writes = TablesBug.writesOf(batch);
     List<Change> changes = new ArrayList<>(editsIn(writes, before));
     changes.addAll(commandsIn(writes, before));
-    changes.forEach(change -> highestId = Math.max(highestId, change.key));
+    changes.forEach(change -> highestKey = Math.max(highestKey, change.key));
     for (String table : List.of(Depot.KEPT, Depot.REMOVED)) {
       checkTable(table, before, changes);
     }
@@ -158,7 +157,9 @@ final class DepotHistory {
       check(eventNumbers.put(event.id(), last + 1) == null, "an event's id repeats");
       long[] fields = numbers(event.json());
       var ran = new Depot.Ran(fields[0], fields[1], fields[2], (int) fields[3], fields[4]);
-      check(ran.index() > highestId, "an id may be issued twice: " + ran.index());
+      check(
+          ran.index() > Math.max(highestId, highestKey),
+          "an id may be issued twice: " + ran.index());
       highestId = ran.index();
       check(
           !before.drops(ran.tables() == 2 ? Depot.REMOVED : Depot.KEPT),
@@ -232,6 +233,7 @@ final class DepotHistory {
     if (now.schema.isDropping()) {
       check(service.equals(Depot.RETIRED), "a dry run has dropped the service");
       lastServiceDrop = batches;
+      highestKey = 0;
       timers.clear();
     } else if (before.schema.isDropping()) {
       check(rows.kinds().equals(List.of(Keys.HEADER, Keys.SCHEMA)), "a drop has left rows");
