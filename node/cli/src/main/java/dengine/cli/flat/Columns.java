@@ -37,10 +37,10 @@ final class Columns {
   private final int whole;
 
   /// @throws CommandException if a column is unknown, repeated or missing
-  Columns(FlatFile file, List<String> names, long line) {
+  Columns(FlatFile file, List<String> names, long line, boolean isJson) {
     this.file = file;
     this.table = file.target();
-    this.values = new Values(file.options().zone);
+    this.values = new Values(file.options().zone, isJson);
     this.names = names;
     try {
       for (String key : table.inKeyOrder(file.options().keyColumns)) {
@@ -121,17 +121,28 @@ final class Columns {
     return names;
   }
 
+  /// Those of some names that match no column.
+  List<String> lacking(List<String> wanted) {
+    return wanted.stream().filter(it -> Names.matches(it, names).isEmpty()).toList();
+  }
+
   /// The columns without a name, which must be empty.
   List<Integer> unnamed() {
     return unnamed;
   }
 
   /// @throws CommandException if a field does not fit its type
-  RowChange row(long line, Fields fields) {
+  List<Object> key(long line, Fields fields) {
     List<Object> key = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
       key.add(present("a key", line, keys.get(i), table.keyParts.get(i).type(), fields));
     }
+    return key;
+  }
+
+  /// @throws CommandException if a field does not fit its type
+  RowChange row(long line, Fields fields) {
+    List<Object> key = key(line, fields);
     Map<String, @Nullable Object> record = new LinkedHashMap<>();
     components.forEach(
         (name, column) -> record.put(name, field(line, column, table.row.part(name), fields)));

@@ -15,14 +15,14 @@ final class CsvFields {
 
   private final FlatFile file;
   private final boolean isPadded;
-  private final boolean hasTabs;
+  private final boolean mayHaveEscapes;
   private final CsvNumbers numbers;
   private boolean hasWarnedOfNull;
 
   CsvFields(FlatFile file, CsvHeader header) {
     this.file = file;
     isPadded = header.isPadded();
-    hasTabs = header.separator() == '\t';
+    mayHaveEscapes = header.separator() == '\t' && !file.options().hasLiteralBackslashes;
     numbers = new CsvNumbers(file, header.separator());
   }
 
@@ -35,10 +35,11 @@ final class CsvFields {
     if ((text.isEmpty() && !type.isText()) || (!field.isQuoted() && isNull(text, type, place))) {
       return null;
     }
-    if (hasTabs && !field.isQuoted() && ESCAPE.matcher(text).find()) {
+    if (mayHaveEscapes && !field.isQuoted() && ESCAPE.matcher(text).find()) {
       throw Values.problem(
           text,
-          "may have the escapes of PostgreSQL's text format; save the file as CSV with commas");
+          "may have the escapes of PostgreSQL's text format; save the file as CSV with commas,"
+              + " or pass --literal-backslashes");
     }
     if (!file.target().allowsLossy && hasLostDigits(text, type)) {
       throw Values.problem(

@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 /// The line that names the columns of a CSV file, and the format that it implies.
 ///
 /// @param isPadded whether a space follows every separator, so that it is not a part of the data
-record CsvHeader(CsvLine line, char separator, boolean isPadded) {
+/// @param titles the lines above it
+record CsvHeader(CsvLine line, char separator, boolean isPadded, List<CsvLine> titles) {
   /// Excel's declaration of the separator, on the first line.
   private static final Pattern DECLARATION = Pattern.compile("(?i)sep=([^\"\\r\\n])\\1*+");
 
@@ -27,6 +28,7 @@ record CsvHeader(CsvLine line, char separator, boolean isPadded) {
   private record Candidate(CsvLine line, char separator, long known) {}
 
   /// Chooses the line and the separator that yield the key's columns and the most components.
+  @SuppressWarnings("removal") // titles need the lenient handling of quotes
   static CsvHeader find(FlatFile file) throws IOException {
     Candidate best = bestCandidate(file);
     List<CsvLine.Field> names = best.line.fields();
@@ -35,14 +37,27 @@ record CsvHeader(CsvLine line, char separator, boolean isPadded) {
     List<CsvLine> lines = new ArrayList<>();
     CsvLine.read(
         file,
-        new CsvHeader(best.line, best.separator, isPadded).format(),
+        CsvReader.builder()
+            .fieldSeparator(best.separator)
+            .allowUnclosedQuote(false)
+            .allowExtraCharsAfterClosingQuote(true),
         line -> {
           if (line.number() <= best.line.number()) {
             lines.add(line);
           }
           return line.number() < best.line.number();
         });
-    return new CsvHeader(lines.getLast(), best.separator, isPadded);
+    // Only titles may have text after a quote, so the header is read again in the rows' format.
+    var rough = new CsvHeader(lines.removeLast(), best.separator, isPadded, List.copyOf(lines));
+    CsvLine.read(
+        file,
+        rough.format(),
+        rough.line.number(),
+        line -> {
+          lines.add(line);
+          return false;
+        });
+    return new CsvHeader(lines.getLast(), best.separator, isPadded, rough.titles);
   }
 
   private static Candidate bestCandidate(FlatFile file) throws IOException {

@@ -35,6 +35,13 @@ record CsvLine(long number, List<Field> fields) {
   /// @throws CommandException if the file cannot be decoded or parsed
   static void read(FlatFile file, CsvReader.CsvReaderBuilder format, Predicate<CsvLine> action)
       throws IOException {
+    read(file, format, 1, action);
+  }
+
+  /// The same from a line on. The lines before it need not be valid CSV.
+  static void read(
+      FlatFile file, CsvReader.CsvReaderBuilder format, long start, Predicate<CsvLine> action)
+      throws IOException {
     format
         .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
         .missingFieldStrategy(FieldMismatchStrategy.IGNORE);
@@ -42,6 +49,7 @@ record CsvLine(long number, List<Field> fields) {
     try (InputText text = file.open()) {
       text.skipByteOrderMark();
       try (CsvReader<CsvLine> reader = format.build(assembler, text)) {
+        reader.skipLines(Math.toIntExact(start - 1));
         Iterator<CsvLine> lines = reader.iterator();
         while (lines.hasNext() && action.test(lines.next())) {
           text.startObject();

@@ -2,8 +2,9 @@ package dengine.cli.flat;
 
 import dengine.cli.context.CommandException;
 import dengine.cli.flat.FlatOptions.DecimalMark;
-import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -16,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// thread-safe.
 ///
 /// `19,90` has one meaning, but `1,234` and `1.234` have two. Such a number is read as a fraction,
-/// and [#finish] rejects the file unless its other numbers confirm that mark. A point needs no
-/// confirmation unless semicolons separate the fields, as they do where the mark is a comma.
+/// and [#finish] rejects the file unless its other numbers confirm that mark. A point must be
+/// confirmed in the same column, unless commas separate the fields.
 final class CsvNumbers {
   private static final Pattern WITH_POINT = notation('.', ',');
   private static final Pattern WITH_COMMA = notation(',', '.');
@@ -28,7 +29,11 @@ final class CsvNumbers {
   private final FlatFile file;
   private final char separator;
   private final Set<DecimalMark> confirmed = EnumSet.noneOf(DecimalMark.class);
-  private final Map<DecimalMark, CommandException> assumed = new EnumMap<>(DecimalMark.class);
+  private final Set<Use> shown = new HashSet<>();
+  private final Map<Use, CommandException> assumed = new LinkedHashMap<>();
+
+  /// @param column each column has its own instance of its type
+  private record Use(ValueType column, DecimalMark mark) {}
 
   CsvNumbers(FlatFile file, char separator) {
     this.file = file;
@@ -52,13 +57,15 @@ final class CsvNumbers {
     if (mark == null && (point == null || comma == null)) {
       mark = point == null ? DecimalMark.COMMA : DecimalMark.POINT;
       confirmed.add(mark);
+      shown.add(new Use(type, mark));
     } else if (mark == null) {
       if (type.isInteger()) {
         throw Values.problem(text, AMBIGUOUS);
       }
       mark = text.contains(",") ? DecimalMark.COMMA : DecimalMark.POINT;
       assumed.computeIfAbsent(
-          mark, _ -> file.invalid(place.get(), Values.quote(text) + " " + AMBIGUOUS));
+          new Use(type, mark),
+          _ -> file.invalid(place.get(), Values.quote(text) + " " + AMBIGUOUS));
     }
     String number = mark == DecimalMark.POINT ? point : comma;
     if (number == null) {
@@ -81,12 +88,13 @@ final class CsvNumbers {
 
   /// @throws CommandException if a number is still ambiguous at the end of the file
   void finish() {
-    if (confirmed.isEmpty() && separator != ';') {
+    if (confirmed.isEmpty() && separator == ',') {
       confirmed.add(DecimalMark.POINT);
     }
     assumed.forEach(
-        (mark, ambiguity) -> {
-          if (!confirmed.equals(Set.of(mark))) {
+        (use, ambiguity) -> {
+          boolean needsColumn = use.mark == DecimalMark.POINT && separator != ',';
+          if (!confirmed.equals(Set.of(use.mark)) || (needsColumn && !shown.contains(use))) {
             throw ambiguity;
           }
         });

@@ -16,21 +16,27 @@ final class CsvRows {
   CsvRows(FlatFile file, CsvHeader header) {
     this.file = file;
     this.header = header;
-    columns = new Columns(file, header.line().texts(), header.line().number());
+    columns = new Columns(file, header.line().texts(), header.line().number(), /* isJson= */ false);
+    file.rejectUnknownIgnored(columns.lacking(file.options().ignoredColumns));
     hasTextKey = file.target().keyParts.stream().allMatch(part -> part.type().isText());
   }
 
   void forEach(ObjLongConsumer<RowChange> action) throws IOException {
     CsvFields fields = new CsvFields(file, header);
     long start = header.line().number();
+    header.titles().stream().filter(line -> line.filledFields() > 0).forEach(this::skipTitle);
     CsvLine.read(
         file,
         header.format(),
+        start,
         line -> {
-          if (line.number() > start && !isEmpty(line)) {
+          if (line.number() > start && line.filledFields() > 0) {
             action.accept(row(line, fields), line.number());
-          } else if (line.number() < start && !isEmpty(line)) {
-            skipTitle(line);
+          } else if (line.number() > start && !isSurelyEmpty(line)) {
+            file.warnings()
+                .accept(
+                    "%s, line %s: skipped a blank row; if it is data, add it with 'service put'"
+                        .formatted(file.name(), line.number()));
           }
           return true;
         });
@@ -38,10 +44,7 @@ final class CsvRows {
   }
 
   /// PostgreSQL writes `"",` for a row whose key is the empty string, and ` ,` for a space.
-  private boolean isEmpty(CsvLine line) {
-    if (line.filledFields() > 0) {
-      return false;
-    }
+  private boolean isSurelyEmpty(CsvLine line) {
     return !hasTextKey
         || header.isPadded()
         || line.fields().size() != columns.names().size()
@@ -101,7 +104,19 @@ final class CsvRows {
       var _ = row(line, new CsvFields(file, header));
       return isFull || line.filledFields() > 1 || !hasTextKey;
     } catch (CommandException notARow) {
-      return isFull && line.filledFields() > 2;
+      return isFull && line.filledFields() > 2 && hasValidKey(line);
+    }
+  }
+
+  private boolean hasValidKey(CsvLine line) {
+    List<String> texts = line.texts();
+    try {
+      var _ =
+          columns.key(
+              line.number(), (column, _) -> column < texts.size() ? texts.get(column) : null);
+      return true;
+    } catch (CommandException invalid) {
+      return false;
     }
   }
 }

@@ -1,6 +1,7 @@
 package dengine.cli.flat;
 
 import com.google.gson.stream.JsonReader;
+import dengine.cli.context.CommandException;
 import dengine.cli.export.InputText;
 import dengine.cli.export.JsonRows;
 import dengine.cli.export.RowSource;
@@ -33,11 +34,21 @@ public record FlatFile(
     }
     if (isJson()) {
       try (InputText text = open()) {
+        var parser = new ObjectParser(this, action);
         new JsonRows(this, text, "expected a JSON object with a field for each column")
-            .forEach(new ObjectParser(this, action));
+            .forEach(parser);
+        if (parser.columns != null) {
+          rejectUnknownIgnored(parser.unseen);
+        }
       }
     } else {
       new CsvRows(this, CsvHeader.find(this)).forEach(action);
+    }
+  }
+
+  void rejectUnknownIgnored(List<String> unknown) {
+    if (!unknown.isEmpty()) {
+      throw CommandException.usage("--ignore-columns: " + name + " has no columns " + unknown);
     }
   }
 
@@ -68,9 +79,13 @@ public record FlatFile(
     private final ObjLongConsumer<RowChange> action;
     private @Nullable Columns columns;
 
+    /// The ignored columns that no object has had so far.
+    private List<String> unseen;
+
     ObjectParser(FlatFile file, ObjLongConsumer<RowChange> action) {
       this.file = file;
       this.action = action;
+      this.unseen = file.options.ignoredColumns;
     }
 
     @Override
@@ -78,7 +93,8 @@ public record FlatFile(
       Map<String, @Nullable Object> fields = JsonTree.object(json);
       List<String> names = List.copyOf(fields.keySet());
       if (columns == null || !columns.names().equals(names)) {
-        columns = new Columns(file, names, line);
+        columns = new Columns(file, names, line, /* isJson= */ true);
+        unseen = columns.lacking(unseen);
       }
       if (!columns.unnamed().isEmpty()) {
         throw columns.unnamedValue(line, columns.unnamed().getFirst());

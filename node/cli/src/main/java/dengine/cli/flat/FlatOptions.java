@@ -55,12 +55,18 @@ public final class FlatOptions {
       description = "The encoding of CSV or flat JSON, such as windows-1252. Default: Unicode.")
   @Nullable Charset charset;
 
+  @Option(
+      names = "--literal-backslashes",
+      description = "Read backslashes in a file with tabs as ordinary characters.")
+  boolean hasLiteralBackslashes;
+
   /// Whether the file is CSV or flat JSON, rather than an export.
   ///
   /// @throws CommandException if an option would have no effect
   public boolean isChosen() {
     boolean hasOthers =
         !ignoredColumns.isEmpty()
+            || hasLiteralBackslashes
             || Stream.of(zone, decimalMark, nullText, charset).anyMatch(Objects::nonNull);
     if (keyColumns.isEmpty() && hasOthers) {
       throw CommandException.usage("the options for CSV and flat JSON need --key-columns");

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// causes an [IllegalArgumentException] with a message for the user.
 ///
 /// @param zone see [Times#toIso]
-record Values(@Nullable ZoneId zone) {
+/// @param allowsBase64 whether the file is JSON, in which that is our own form of bytes
+record Values(@Nullable ZoneId zone, boolean allowsBase64) {
   private static final int MAX_QUOTED_CHARS = 60;
   private static final Pattern BYTEA = Pattern.compile("(?:\\\\x(?:\\p{XDigit}{2})*+)*+");
 
@@ -64,8 +65,11 @@ record Values(@Nullable ZoneId zone) {
     };
   }
 
-  /// Without the prefix, `cafe` could be text, hexadecimal or Base64.
-  private static String bytes(String text) {
+  /// In CSV, `cafe` without the prefix could be text, hexadecimal or Base64.
+  private String bytes(String text) {
+    if (allowsBase64 && !text.startsWith("\\x")) {
+      return text;
+    }
     if (!BYTEA.matcher(text).matches()) {
       throw mismatch("hexadecimal bytes such as \\x00ff", text);
     }

@@ -96,14 +96,14 @@ final class FlatImportTest {
             + "[{''box_size'':''extra large'',''children'':[]}]}}',1 year 2 mons,2027/2/1\n",
         "--table boxes --key-columns position,rack",
         "'added':1");
-    imports("id,text\n'',''\nb,' two\r\nlines'\n", NOTES, "'added':2");
+    imports("id,text\n'',a\nb,' two\r\nlines'\n", NOTES, "'added':2");
 
     assertThat(stored())
         .contains(
             "'key':{'shelf':'007','position':3},'value':{'position':3,'open':true,",
             "'tags':['a','b,c',null],'code':'AP8=','trees':{'a_b':{'boxSize':null,",
             "[{'boxSize':'EXTRA_LARGE','children':[]}]}},'age':'P1Y2M','day':'2027-02-01'}",
-            "'key':'','value':''",
+            "'key':'','value':'a'",
             "'key':'b','value':' two\\r\\nlines'");
   }
 
@@ -127,6 +127,10 @@ final class FlatImportTest {
             CLEAN.replace("19.90", "1.990E+01"),
             "sep=#\n" + CLEAN.replace(',', '#'),
             "[Draft] Items, March\nID,,,\n\n" + CLEAN,
+            "Items, Monday, March 1, 2027\n" + CLEAN,
+            ("'Items' for March\n\n" + CLEAN).replace("\n", "\r\n"),
+            ("'Items' for March\n\n" + CLEAN).replace(",", ", ").replace("\n", "\r\n"),
+            "'Items\nfor March'\n" + CLEAN,
             json,
             "[" + json.replace("\n", ", \n ") + "]")) {
       imports(text, ITEMS, same);
@@ -153,6 +157,7 @@ final class FlatImportTest {
     imports(CLEAN + "3,,,2027-10-31 02:30", ITEMS + " --time-zone CET", "clocks change");
     imports(CLEAN + "3,,'1,234',", ITEMS, "line 4, column 3 ('price'): '1,234' is ambiguous");
     imports(HEADER.replace(',', ';') + "3;;1.234;", ITEMS, "'1.234' is ambiguous");
+    imports((HEADER + "3,,1.234,").replace(',', '\t'), ITEMS, "'1.234' is ambiguous");
     imports(CLEAN + "3.000,,,", ITEMS, "'3.000' is ambiguous");
     imports(CLEAN + "1.23E+15,,,", ITEMS, "a spreadsheet has rounded");
     imports(CLEAN + "3,\\N,,", ITEMS, "--null");
@@ -171,6 +176,10 @@ final class FlatImportTest {
     imports("id, text\na, 'open\nb, c\n", NOTES, "line 2, column 2: the field has no closing");
     imports("id,text\na,b\nid,text\n", NOTES, "line 3: it repeats the header");
     imports("id,text,\na,b,c\n", NOTES, "column 3 (''): the column has no name");
+    imports("3,a,b,c\n" + CLEAN, ITEMS, "line 1: this may be a row");
+    imports("'A' title\r\n\r\nid,text\r\na,'b' c", NOTES, "line 4, column 2");
+    imports(CLEAN, ITEMS + " --ignore-columns nope", "no columns [nope]");
+    imports("{'id':'a','text':'b'}", NOTES + " --ignore-columns nope", "no columns [nope]");
     imports("3,,,\n" + CLEAN, ITEMS, "line 1: this may be a row");
     imports("a,b\nid,text\nc,d", NOTES, "line 1: this may be a row");
     imports(CLEAN.replace(HEADER, ""), ITEMS, "found no header");
@@ -186,5 +195,46 @@ final class FlatImportTest {
     imports("{'table':'notes','key':'a','value':'b' THE EXPORT BROKE OFF HERE\n", "", "broke off");
 
     assertThat(stored()).isEmpty();
+  }
+
+  @Test
+  @Tag("medium")
+  void blankLinesAreSkippedEvenIfTheKeyIsText() {
+    imports("id,text\n , \n'',''\na,b", NOTES, "line 3: skipped");
+
+    assertThat(stored()).hasLineCount(1);
+  }
+
+  @Test
+  @Tag("medium")
+  void backslashesAndBase64AreAcceptedWhereTheyAreUnambiguous() {
+    String boxes = "--table boxes --key-columns shelf,position --allow-missing-fields";
+    imports("{'shelf':'a','position':1,'code':'AP8='}", boxes, "'added':1");
+    imports("{'shelf':'a','position':1,'code':'\\\\x00ff'}", boxes, "'unchanged':1");
+    imports("shelf,position,code\na,1,cafe", boxes, "hexadecimal bytes");
+    imports("id\ttext\na\tC:\\temp", NOTES + " --literal-backslashes", "'added':1");
+
+    assertThat(stored()).contains("'code':'AP8='", "C:\\\\temp");
+  }
+
+  record Note(int length) {}
+
+  record Converted(Table<Long, Item> items, Table<Slot, Box> boxes, Table<String, Note> notes) {}
+
+  @Test
+  @Tag("medium")
+  void rowsHaveTheNewestTypeUnlessTheirConversionsAreGiven() {
+    nodes.deploy(
+        1,
+        Service.transactional("shop", Converted.class)
+            .converted("notes", String.class, old -> new Note(old.length())));
+
+    ShopNodes.eventually(
+        () -> nodes.output("service", "put", "shop", "notes", "c", "{\"length\":1}"));
+    imports("id,length\na,70", NOTES, "'added':1");
+    imports("id,text\nb,four", NOTES + " --conversions 0", "'added':1");
+    imports("id,text\nb,four", NOTES + " --conversions 2", "permitted: 0 to 1");
+
+    assertThat(stored()).contains("{'length':70},'conversions':1", "'four','conversions':0");
   }
 }
