@@ -262,12 +262,12 @@ public final class Operations {
     DataToolRpcs.serve(port, settings.dataTools() ? editor : null, users, running.options());
     var eraser =
         new NodeEraser(
-                running.node(),
-                running.keys().map(StoreAccess::store),
-                patience -> running.tables().orElseThrow().purgeAfterSubscribers(patience),
-                () -> running.stored().map(ServiceLeftovers::describe).orElse(List.of()),
-                () -> OutsideCopies.of(settings))
-            .lookingAround(settings.dataDir());
+            running.node(),
+            running.keys().map(StoreAccess::store),
+            patience -> running.tables().orElseThrow().purge(patience, DataTools.SUBSCRIBER_WAIT),
+            () -> running.stored().map(ServiceLeftovers::describe).orElse(List.of()),
+            () -> OutsideCopies.of(settings),
+            Optional.of(settings.dataDir()));
     ErasureRpcs.serve(port, settings.dataTools() ? eraser : null, users);
   }
 

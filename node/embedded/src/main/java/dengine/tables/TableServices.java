@@ -9,12 +9,15 @@ import dengine.engine.spi.Execution;
 import dengine.engine.spi.StorageException;
 import dengine.kv.access.GuardedStore;
 import dengine.machine.service.Capacities;
+import dengine.machine.service.ConsumerCensus;
+import dengine.machine.service.ConsumerRemoval;
 import dengine.machine.service.ConsumerReport;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.ServiceTypes;
 import dengine.tables.release.OwnRelease;
 import dengine.tables.release.SchemaGuard;
 import dengine.tables.reserve.LockReserve;
+import dengine.tables.reserve.RowShare;
 import dengine.tables.runner.Definition;
 import dengine.tables.runner.Payload;
 import dengine.tables.runner.Reply;
@@ -30,7 +33,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -64,6 +69,10 @@ public final class TableServices {
   private final Map<String, TableService<?, ?>> services = new LinkedHashMap<>();
   private final Map<String, FeedRepair> feeds = new LinkedHashMap<>();
 
+  /// For the stored services that this node does not run, once an operator has asked.
+  private final Map<String, ConsumerCensus> censuses = new ConcurrentHashMap<>();
+
+  private final RowShare rowShare;
   private final HostNode host;
   private final ToolRunners tools;
 
@@ -81,6 +90,7 @@ public final class TableServices {
     this.schemas = schemas;
     this.release = new OwnRelease(definitions, host.traits(), node.services()::describeRelease);
     this.host = host;
+    this.rowShare = new RowShare(host.store(), node.clock()::nanoTime, this::wakeWorker);
     SpaceAccount space = new SpaceAccount();
     this.tools = new ToolRunners(host, space, this::wakeWorker);
     for (Definition<?, ?> definition : definitions) {
@@ -95,7 +105,7 @@ public final class TableServices {
   /// Starts the services, which end with the node.
   public void start(GuardedStore store) {
     node.services().listen(this::received);
-    node.services().setReserve(LockReserve.of(store, node.clock()::nanoTime));
+    node.services().setReserve(LockReserve.of(store, rowShare, node.clock()::nanoTime));
     node.beforeTermination(this::close);
     if (services.isEmpty()) {
       store.whenRowsChange(unused -> startIfRowsAreStored(), this::startIfRowsAreStored);
@@ -217,7 +227,19 @@ public final class TableServices {
       service.worker().census().received(from, report);
     } else if (report.wantsReply()) {
       node.services().send(from, ConsumerReport.none(report.service()).encode());
+    } else {
+      Optional.ofNullable(censuses.get(report.service()))
+          .ifPresent(it -> it.received(from, report));
     }
+  }
+
+  /// Checks an operator's request to remove a consumer of a stored service.
+  public ConsumerRemoval removal(String name) {
+    TableService<?, ?> service = services.get(name);
+    return service != null
+        ? service.worker().removal()
+        : new ConsumerRemoval(
+            node, censuses.computeIfAbsent(name, it -> ConsumerCensus.of(node, it, Set.of())));
   }
 
   private void submit(int from, PeerMessage.Submit submit) {
@@ -270,7 +292,7 @@ public final class TableServices {
 
   private long round() {
     long now = node.clock().nanoTime();
-    long next = Long.MAX_VALUE;
+    long next = closed ? Long.MAX_VALUE : rowShare.round();
     for (TableService<?, ?> service : services.values()) {
       boolean isDue = service.takeCheckRequest() || service.indexes().isDue(now);
       if (isDue && !checkSchema(service, () -> updateIndexesAndRelease(service, now))) {

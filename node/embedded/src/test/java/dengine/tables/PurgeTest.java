@@ -15,6 +15,7 @@ import dengine.tables.runner.Payload;
 import dengine.tables.runner.PurgeStep;
 import dengine.tables.tools.DataTools;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -62,7 +63,7 @@ class PurgeTest {
           .map(row -> row.charAt(0))
           .containsOnly('c', 'e', 'k');
 
-      List<String> kept = Site.tools(node).purge(PATIENCE).join();
+      List<String> kept = Site.tools(node).purge(PATIENCE, Duration.ZERO).join();
 
       assertThat(kept).isEmpty();
       assertThat(Site.stored(node)).noneMatch(row -> row.contains("erased@x"));

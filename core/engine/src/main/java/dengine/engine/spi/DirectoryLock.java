@@ -14,6 +14,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /// An exclusive lock on a directory, among all processes and within this one.
@@ -57,6 +58,15 @@ public final class DirectoryLock implements Closeable {
         }
       }
     }
+  }
+
+  /// Whether this process has locked the directory of a lock file. Does not open the file.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public static boolean isHeldByThisProcess(Path file) throws IOException {
+    return HELD.contains(keyOfDirectory(file));
   }
 
   /// Releases the directory.

@@ -139,6 +139,7 @@ final class ClusterErasure {
       findings.add(new Finding(name, Kind.ERASED, "log, snapshots and state"));
     }
     response.getCopiesList().forEach(it -> findings.add(new Finding(name, Kind.COPY, it)));
+    response.getNotesList().forEach(it -> findings.add(new Finding(name, Kind.NOTE, it)));
     return findings;
   }
 }

@@ -18,10 +18,12 @@ import dengine.fixtures.Secret;
 import dengine.fixtures.TestPorts;
 import dengine.machine.Service;
 import dengine.machine.Table;
+import dengine.operations.erase.SetAsideCopies;
 import dengine.server.config.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -210,7 +212,15 @@ final class EraseCommandTest {
   @Test
   @Tag("medium")
   void copiesNextToTheDataDirectoryAreReportedButOtherNodesAreNot() throws IOException {
-    for (String name : List.of("node-1.1798761600", "rescued", "fenced", "node-10")) {
+    for (String name :
+        List.of(
+            "node-1.1798761600",
+            "rescued",
+            "fenced",
+            "node-10",
+            "staging",
+            "node-1-billing",
+            "node-1.2")) {
       EmbeddedEngine.start(directory.resolve(name)).close();
     }
     Files.move(
@@ -218,7 +228,7 @@ final class EraseCommandTest {
     Files.createFile(Files.createDirectory(directory.resolve("state")).resolve("STATE"));
     Files.createFile(directory.resolve("snapshot-7-1.snap"));
     Files.createDirectory(directory.resolve("node-1.logs"));
-    try (var _ = EmbeddedEngine.start(directory.resolve("node-1.live"));
+    try (var _ = EmbeddedEngine.start(directory.resolve("drill"));
         var nodes = new ShopNodes(directory, 3, TOOLS, "true")) {
       nodes.engines.remove(3).close();
       Path twin = Files.createDirectory(directory.resolve("friday"));
@@ -270,6 +280,15 @@ final class EraseCommandTest {
       assertThatThrownBy(() -> first.subscribe(1, _ -> {}).ended().get(1, TimeUnit.MINUTES))
           .hasMessageContaining("no longer in the feed");
     }
+  }
+
+  @Test
+  void aParentThatCannotBeListedIsMentioned() {
+    List<String> notes = new ArrayList<>();
+
+    assertThat(new SetAsideCopies(directory.resolve("gone/data"), 1, List.of()).find(notes::add))
+        .isEmpty();
+    assertThat(notes).singleElement().asString().contains("cannot be listed");
   }
 
   static final class Names {

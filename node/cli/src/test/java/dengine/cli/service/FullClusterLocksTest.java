@@ -3,6 +3,7 @@ package dengine.cli.service;
 import static dengine.cli.service.ShopNodes.LONG;
 import static dengine.cli.service.ShopNodes.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.Client;
 import dengine.api.Condition;
@@ -25,6 +26,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntConsumer;
+import java.util.stream.Gatherers;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -84,13 +87,15 @@ final class FullClusterLocksTest {
   }
 
   @Test
-  void everyRecipeWorksButDataIsRejected() {
+  void expiringRecipesWorkButDataIsRejected() {
     Post post = new Post(directory);
     try (var _ = overfull(post);
         var client = GrpcClient.builder(post.address).deadline(LONG).connect()) {
       coordinate(client);
 
       client.put("small", "new");
+      assertThat(untilRejected(_ -> DistributedBarrier.of(client, "a").raise())).isZero();
+      assertThat(untilRejected(_ -> DistributedCounter.of(client, "a").add(10))).isZero();
       assertThat(untilRejected(_ -> client.put("data", "x"))).isZero();
       assertThat(untilRejected(_ -> client.put("data", "x", TimeToLive.KEEP))).isZero();
       assertThat(untilRejected(_ -> client.put("data", "x".repeat(5000), HOUR))).isZero();
@@ -125,15 +130,13 @@ final class FullClusterLocksTest {
         var _ = ServiceRegistry.of(client).register("a", "b", "c");
         var leader = LeaderElection.of(client, "a").campaign("me")) {
       leader.proclaim("a longer value");
-      DistributedBarrier.of(client, "a").raise();
-      assertThat(DistributedCounter.of(client, "a").add(10)).isEqualTo(10);
     }
     // As etcd's clients campaign and proclaim.
     long lease = client.leases().grant(HOUR).id();
+    String key = "etcd/" + Long.toHexString(lease);
     client.commit(
-        Transaction.when(Condition.absent("etcd/1"))
-            .then(Operation.put("etcd/1", "", TimeToLive.of(lease))));
-    client.commit(Transaction.of(Operation.put("etcd/1", "a longer value", TimeToLive.KEEP)));
+        Transaction.when(Condition.absent(key)).then(Operation.put(key, "", TimeToLive.of(lease))));
+    client.commit(Transaction.of(Operation.put(key, "a longer value", TimeToLive.KEEP)));
     client.leases().revoke(lease);
   }
 
@@ -149,10 +152,16 @@ final class FullClusterLocksTest {
         DistributedLock.of(client, "job").lock().close();
       }
 
-      assertThat(untilRejected(i -> client.put("cache/" + i, "x".repeat(500), HOUR))).isPositive();
-      DistributedLock.of(client, "job").lock().close();
       long lease = client.leases().grant(HOUR).id();
-      IntConsumer leased = i -> client.put("k" + i, "x".repeat(500), TimeToLive.of(lease));
+      IntConsumer cached =
+          i -> client.put(i + "/cached.txt", "x".repeat(500), TimeToLive.of(lease));
+      assertThat(untilRejected(cached)).isBetween(1, RESERVE / 2 / 500);
+      assertThat(untilRejected(_ -> client.put("0/cached.txt", "x".repeat(4000), TimeToLive.KEEP)))
+          .isZero();
+      assertThat(untilRejected(_ -> client.put("cache", "x".repeat(4000), HOUR))).isZero();
+      untilRejected(i -> client.put("cache/" + i, "", HOUR));
+      coordinate(client);
+      IntConsumer leased = i -> client.put("/locks/k" + i, "x".repeat(500), TimeToLive.of(lease));
       assertThat(untilRejected(leased)).isPositive();
       untilRejected(_ -> client.leases().grant(HOUR));
 
@@ -168,7 +177,7 @@ final class FullClusterLocksTest {
   @Tag("medium")
   void keysThatFillTheQuotaStopLeases(String store) {
     try (var engine = start(new Post(directory), "1MiB", "storage.state_machine", store)) {
-      engine.service(SERVICE).submit(new Add(1000));
+      engine.service(SERVICE).submit(new Add(2 * RESERVE));
       for (int bytes : List.of(50_000, 1000, 1)) {
         untilRejected(i -> engine.client().put(bytes + "/" + i, "x".repeat(bytes)));
       }
@@ -192,6 +201,26 @@ final class FullClusterLocksTest {
       assertThat(untilRejected(overwrite)).isBetween(1, RESERVE / 1000);
       engine.client().compact(engine.store().revision());
       eventually(() -> overwrite.accept(0));
+    }
+  }
+
+  @Test
+  @Tag("medium")
+  void manySmallKeysAreMeasuredInTheBackground() {
+    Post post = new Post(directory);
+    try (var engine = start(post, "16MiB")) {
+      engine.service(SERVICE).submit(new Add(400_000));
+      IntStream.range(0, 3000)
+          .mapToObj(i -> Operation.put("key/" + i, "x".repeat(300)))
+          .gather(Gatherers.windowFixed(100))
+          .forEach(puts -> engine.client().commit(Transaction.of(puts.toArray(Operation[]::new))));
+    }
+    try (var engine = start(post, "1MiB")) {
+      var leases = engine.client().leases();
+      eventually(
+          () ->
+              assertThatThrownBy(() -> leases.revoke(leases.grant(HOUR).id()))
+                  .isInstanceOf(QuotaExceededException.class));
     }
   }
 }

@@ -7,9 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.RateLimitedException;
 import dengine.cli.context.ExitCode;
+import dengine.cli.context.ServiceToolCalls;
 import dengine.embedded.ServiceReplica;
 import dengine.machine.Service;
+import dengine.proto.v1.InterveneRequest;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -114,6 +118,35 @@ final class RemoveConsumerTest {
       nodes.output(REMOVE);
 
       assertThat(consumers(nodes)).isBlank();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Tag("medium")
+  void aFollowerDoesNotRemoveAConsumerThatTheLeaderRuns(boolean followerHasService) {
+    try (var nodes = new ShopNodes(directory, 2, Post.SERVICE)) {
+      if (!followerHasService) {
+        nodes.retire(1);
+      }
+      nodes.elect(2);
+      nodes.engines.get(2).service(Post.SERVICE).consume("mail", _ -> {});
+      eventually(() -> assertThat(consumers(nodes)).contains("mail"));
+
+      var request =
+          InterveneRequest.newBuilder().setService("post").setRemoveConsumer("mail").build();
+      List<String> follower = List.of(nodes.endpoints().split(",", -1)[0]);
+      try (var calls = new ServiceToolCalls(nodes.shell.connector, follower, LONG)) {
+        assertThatThrownBy(() -> calls.intervene(request))
+            .hasMessageContaining("would add it again");
+      }
+      // Like release 0.6.0, the leader now ignores the question.
+      nodes.engines.get(2).node().services().listen((_, _) -> {});
+      try (var calls =
+          new ServiceToolCalls(nodes.shell.connector, follower, Duration.ofSeconds(6))) {
+        assertThatThrownBy(() -> calls.intervene(request))
+            .hasMessageContaining("has not confirmed");
+      }
     }
   }
 

@@ -28,6 +28,7 @@ public final class DirectTools {
         Optional.of(store),
         unused -> CompletableFuture.completedFuture(List.of()),
         List::of,
-        List::of);
+        List::of,
+        Optional.empty());
   }
 }

@@ -1,10 +1,12 @@
 package dengine.machine.service;
 
+import dengine.engine.Node;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
@@ -27,6 +29,14 @@ public final class ConsumerCensus {
   private final BiConsumer<Integer, byte[]> send;
   private final long startedAt;
   private final Map<Integer, Received> reports = new ConcurrentHashMap<>();
+
+  private final Map<Integer, CompletableFuture<ConsumerReport>> awaited = new ConcurrentHashMap<>();
+
+  /// The census of a node, given a live view of the consumers that it runs.
+  public static ConsumerCensus of(Node node, String service, Set<String> own) {
+    return new ConsumerCensus(
+        node.id(), service, own, node.clock()::nanoTime, node.services()::send);
+  }
 
   /// @param own a live view of the consumers that this node runs
   ConsumerCensus(
@@ -52,9 +62,20 @@ public final class ConsumerCensus {
     }
   }
 
+  /// Asks a member for a new report. The future stays incomplete for as long as it is silent.
+  CompletableFuture<ConsumerReport> ask(int member) {
+    if (member == self) {
+      return CompletableFuture.completedFuture(ownReport(false));
+    }
+    var reply = awaited.computeIfAbsent(member, unused -> new CompletableFuture<>());
+    send.accept(member, ownReport(true).encode());
+    return reply;
+  }
+
   /// Records a peer's report, and replies if it asks for that.
   public void received(int from, ConsumerReport report) {
     reports.put(from, new Received(report, nanoTime.getAsLong()));
+    Optional.ofNullable(awaited.remove(from)).ifPresent(it -> it.complete(report));
     if (report.wantsReply()) {
       send.accept(from, ownReport(false).encode());
     }

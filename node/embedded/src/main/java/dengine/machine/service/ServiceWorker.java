@@ -76,13 +76,7 @@ public final class ServiceWorker {
     this.monitor = monitor;
     this.submit = submit;
     this.clock = new BoundedClock(node, () -> monitor.summary().timeOfDay(), this::wake);
-    this.census =
-        new ConsumerCensus(
-            node.id(),
-            monitor.name,
-            consumers.keySet(),
-            node.clock()::nanoTime,
-            node.services()::send);
+    this.census = ConsumerCensus.of(node, monitor.name, consumers.keySet());
     this.health = new ServiceHealth(node, monitor, census, this::consumerNamed);
     this.worker =
         execution.workerOnDemand("dengine-" + node.id() + "-service", node.clock(), this::round);
@@ -217,9 +211,9 @@ public final class ServiceWorker {
     return census;
   }
 
-  /// Whether this node or the leader is known to run a consumer, and would undo its removal.
-  public boolean wouldAddAgain(String consumer) {
-    return consumers.containsKey(consumer) || census.runs(node.role().leader(), consumer);
+  /// Checks an operator's request to remove a consumer.
+  public ConsumerRemoval removal() {
+    return new ConsumerRemoval(node, census);
   }
 
   /// Stops a consumer on this node, if it runs here.

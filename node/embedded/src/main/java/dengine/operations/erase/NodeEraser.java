@@ -42,16 +42,8 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
   /// @param purgeTables drops old results and consumed events, and says what it had to keep
   /// @param services describes all stored services; may wait for the disk
   /// @param copies see [OutsideCopies]; may wait for the disk
+  /// @param dataDirectory whose [SetAsideCopies] are reported
   public NodeEraser(
-      Node node,
-      Optional<KeyValueStore> store,
-      Function<Duration, CompletableFuture<List<String>>> purgeTables,
-      Supplier<List<ServiceInfo>> services,
-      Supplier<List<String>> copies) {
-    this(node, store, purgeTables, services, copies, Optional.empty());
-  }
-
-  private NodeEraser(
       Node node,
       Optional<KeyValueStore> store,
       Function<Duration, CompletableFuture<List<String>>> purgeTables,
@@ -64,11 +56,6 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
     this.services = services;
     this.copies = copies;
     this.dataDirectory = dataDirectory;
-  }
-
-  /// An eraser that also reports the [SetAsideCopies] of a data directory.
-  public NodeEraser lookingAround(Path directory) {
-    return new NodeEraser(node, store, purgeTables, services, copies, Optional.of(directory));
   }
 
   @Override
@@ -164,15 +151,16 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
         .orElseGet(ErasedState::leaving);
   }
 
-  private List<Path> copiesAround(Path directory) {
+  private List<Path> copiesAround(Path directory, List<String> notes) {
     var membership = node.membership().membership();
     List<Integer> peers = membership.members().stream().filter(id -> id != node.id()).toList();
-    return new SetAsideCopies(directory, node.gate().identity(), peers).find();
+    return new SetAsideCopies(directory, node.gate().identity(), peers).find(notes::add);
   }
 
   private EraseFilesResponse report(long index, List<String> inStorage) {
     List<String> remaining = new ArrayList<>(inStorage);
-    for (Path copy : dataDirectory.map(this::copiesAround).orElse(List.of())) {
+    List<String> notes = new ArrayList<>();
+    for (Path copy : dataDirectory.map(it -> copiesAround(it, notes)).orElse(List.of())) {
       remaining.add(copy + " may hold an earlier state; delete it if no node needs it any more");
     }
     if (remaining.isEmpty()) {
@@ -187,6 +175,7 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
     return EraseFilesResponse.newBuilder()
         .addAllRemaining(remaining)
         .addAllCopies(copies.get())
+        .addAllNotes(notes)
         .build();
   }
 }

@@ -1,6 +1,5 @@
 package dengine.operations.erase;
 
-import dengine.api.log.SafeLogger;
 import dengine.engine.spi.DirectoryLock;
 import dengine.engine.spi.StorageException;
 import dengine.storage.FileStorageEngine;
@@ -11,39 +10,43 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Finds what the manual's procedures leave next to a node's data directory. That place may also
-/// hold the directories of other nodes, which an operator must never be told to delete.
+/// hold the directories of other nodes, which an operator must never be told to delete. It never
+/// tries their locks, because that would fail a node that starts at the same moment.
 ///
 /// @param data the node's data directory
 /// @param clusterIdentity 0 if the cluster has none yet
 /// @param peers the ids of the other members
 public record SetAsideCopies(Path data, long clusterIdentity, List<Integer> peers) {
-  private static final System.Logger LOG = SafeLogger.of(SetAsideCopies.class.getName());
   private static final String LOCK = "LOCK";
   private static final String FENCED = "IDENTITY.recovered";
 
-  /// The names that the manual gives to copies, and the usual ones.
-  private static final String COPY_NAMES = "state|copy|recovered|rescued|drill|staging|old|aside";
+  /// The names that the runbooks give to temporary copies.
+  private static final String COPY_NAMES = "copy|recovered|rescued|drill";
 
   private static final Pattern DATA_FILE =
       Pattern.compile(
           "(log-\\d+\\.seg|snapshot-\\d+-\\d+\\.snap|evidence\\.snap|part-.+-\\d+-.+\\.dat).*");
 
   /// Lists the copies in the order of their paths. May wait for the disk.
-  public List<Path> find() {
+  ///
+  /// @param notes is told if the search is incomplete
+  public List<Path> find(Consumer<String> notes) {
     Set<Path> copies = new TreeSet<>();
     try {
       // If the directory is a link, a copy may be next to either end.
       searchAround(data.toRealPath(), copies);
       searchAround(data.toAbsolutePath().normalize(), copies);
     } catch (IOException | UncheckedIOException unreadable) {
-      LOG.log(System.Logger.Level.WARNING, "event=copies-not-listed", unreadable);
+      notes.accept(
+          "the parent of %s cannot be listed (%s); look for copies there yourself"
+              .formatted(data, unreadable));
     }
     return List.copyOf(copies);
   }
@@ -62,61 +65,42 @@ public record SetAsideCopies(Path data, long clusterIdentity, List<Integer> peer
 
   private boolean isCopy(Path directory, String ownName) {
     try {
-      boolean isRelated =
-          Files.exists(directory.resolve(FENCED))
-              || comesFromThisCluster(directory)
-                  .orElseGet(() -> isNamedLikeACopy(directory, ownName));
-      return isRelated
+      return (Files.exists(directory.resolve(FENCED)) || isRelated(directory, ownName))
           && !Files.isSameFile(directory, data)
           && hasData(directory)
-          && !isInUse(directory);
+          && !DirectoryLock.isHeldByThisProcess(directory.resolve(LOCK));
     } catch (NoSuchFileException deleted) {
       return false;
     } catch (IOException | UncheckedIOException unreadable) {
-      return nameOf(directory).startsWith(ownName + "."); // it may belong to root
+      return hasTimestamp(directory, ownName); // it may belong to root
     }
   }
 
-  /// False for the directory of a peer, which may only be stopped. Empty if its identity does not
-  /// tell, because a restore gives a cluster a new one.
-  private Optional<Boolean> comesFromThisCluster(Path directory) {
+  /// A peer may only be stopped. Another identity may be that of an unrelated cluster, or of this
+  /// one before a restore, so only the exact names from the runbooks count then.
+  private boolean isRelated(Path directory, String ownName) {
+    String name = nameOf(directory);
+    boolean isFromRunbook = hasTimestamp(directory, ownName) || name.matches(COPY_NAMES);
     try {
-      return clusterIdentity != 0
-              && FileStorageEngine.clusterIdentity(directory, StorageOptions.DEFAULT)
-                  == clusterIdentity
+      long identity = FileStorageEngine.clusterIdentity(directory, StorageOptions.DEFAULT);
+      return identity != 0 && identity == clusterIdentity
           ? FileStorageEngine.owner(directory, StorageOptions.DEFAULT)
-              .map(owner -> !peers.contains(owner.nodeId()))
-          : Optional.empty();
+              .filter(owner -> !peers.contains(owner.nodeId()))
+              .isPresent()
+          : isFromRunbook;
     } catch (StorageException missingOrCorrupt) {
-      return Optional.empty();
+      return isFromRunbook || name.matches("(state|" + Pattern.quote(ownName) + ")(\\..*)?");
     }
   }
 
-  private static boolean isNamedLikeACopy(Path directory, String ownName) {
-    return nameOf(directory)
-        .matches("(.*[._ -])?(" + Pattern.quote(ownName) + "|" + COPY_NAMES + ")([._ ~-].*)?");
+  private static boolean hasTimestamp(Path directory, String ownName) {
+    return nameOf(directory).matches(Pattern.quote(ownName) + "\\.\\d{10}");
   }
 
   private static boolean hasData(Path directory) throws IOException {
     return Files.isRegularFile(directory.resolve("STATE"))
         || Files.exists(directory.resolve("state/STATE"))
         || namesIn(directory).stream().anyMatch(DATA_FILE.asMatchPredicate());
-  }
-
-  private boolean isInUse(Path directory) throws IOException {
-    Path file = directory.resolve(LOCK);
-    if (!Files.exists(file)) {
-      return false;
-    }
-    // Closing a hard link to one of this node's lock files would release that lock.
-    for (Path own : List.of(data.resolve(LOCK), data.resolve("state").resolve(LOCK))) {
-      if (Files.exists(own) && Files.isSameFile(file, own)) {
-        return Files.isSameFile(directory, own.resolveSibling(""));
-      }
-    }
-    try (DirectoryLock lock = DirectoryLock.tryLock(file).orElse(null)) {
-      return lock == null;
-    }
   }
 
   private static List<String> namesIn(Path directory) throws IOException {

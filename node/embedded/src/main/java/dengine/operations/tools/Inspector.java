@@ -333,15 +333,13 @@ public final class Inspector implements ServiceInspector {
           if (!consumers.contains(name)) {
             throw noSuchConsumer(consumers);
           }
-          if (running == null) {
-            return Objects.requireNonNull(stored).removeConsumer(name, deadline);
-          }
-          if (running.worker().wouldAddAgain(name)) {
-            throw new InvalidRequestException(
-                "the application still runs this consumer, and would add it again; first deploy a"
-                    + " release without it, or pass over one event with `dengine service skip`");
-          }
-          return running.submitOwn(new ServiceEntry.RemoveConsumer(name), deadline);
+          var removal = stored != null ? stored.removal() : running().worker().removal();
+          return Futures.then(
+              removal.check(name, deadline),
+              unused ->
+                  running == null
+                      ? Objects.requireNonNull(stored).removeConsumer(name, deadline)
+                      : running.submitOwn(new ServiceEntry.RemoveConsumer(name), deadline));
         });
   }
 

@@ -1,6 +1,7 @@
 package dengine.tables.reserve;
 
 import dengine.api.Bytes;
+import dengine.api.Entry;
 import dengine.api.LeaseRequest;
 import dengine.api.Operation;
 import dengine.api.Transaction;
@@ -13,6 +14,7 @@ import dengine.kv.command.WriteId;
 import dengine.kv.dedup.DeduplicationCache;
 import dengine.kv.encoding.EncodedCommand;
 import dengine.kv.lease.LeaseTable;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,9 +31,6 @@ final class Claim {
   /// The recipes whose keys have a time to live in place of a lease.
   private static final List<String> LOCKS =
       List.of("/locks/", "/elections/", "/semaphores/", "/services/", "/shedlock/");
-
-  /// The recipes whose keys do not expire.
-  private static final List<String> LASTING = List.of("/barriers/", "/counters/");
 
   /// Something that takes space for as long as it is stored.
   sealed interface Item {
@@ -118,20 +117,30 @@ final class Claim {
   }
 
   private boolean addKey(Bytes key, int valueLength, Expiry expiry) {
-    boolean keepsExpiry = expiry instanceof Expiry.Keep && store.timeLeft(key) > 0;
-    boolean isLock =
-        keepsExpiry
-            || expiry instanceof Expiry.WithLease
-            || (expiry instanceof Expiry.After && hasPrefix(key, LOCKS));
-    mayBeData |= !isLock;
+    long lease = leaseOf(key, expiry);
+    boolean expires =
+        lease != 0
+            || expiry instanceof Expiry.After
+            || (expiry instanceof Expiry.Keep && store.timeLeft(key) > 0);
+    mayBeData |= !isLock(key, lease);
     long bytes = (long) key.length() + valueLength;
     items.merge(
         new Key(key), bytes + RECORD_OVERHEAD + LeaseTable.bytesOf(key.length()), Math::max);
-    return bytes <= MAX_RECORD_BYTES
-        && (isLock || expiry instanceof Expiry.After || hasPrefix(key, LASTING));
+    return bytes <= MAX_RECORD_BYTES && expires;
   }
 
-  private static boolean hasPrefix(Bytes key, List<String> prefixes) {
-    return prefixes.stream().map(Bytes::of).anyMatch(key::startsWith);
+  private long leaseOf(Bytes key, Expiry expiry) {
+    if (expiry instanceof Expiry.WithLease(long id)) {
+      return id;
+    }
+    Entry stored = expiry instanceof Expiry.Keep ? store.entry(key) : null;
+    return stored == null ? 0 : stored.lease();
+  }
+
+  /// The keys of etcd's locks and elections end with the id of their lease.
+  private static boolean isLock(Bytes key, long lease) {
+    String name = new String(key.unsafeArray(), StandardCharsets.ISO_8859_1);
+    return LOCKS.stream().anyMatch(name::startsWith)
+        || (lease != 0 && name.endsWith(Long.toHexString(lease)));
   }
 }

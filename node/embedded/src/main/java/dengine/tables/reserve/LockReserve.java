@@ -8,18 +8,17 @@ import dengine.engine.spi.StorageException;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.encoding.ByteHash;
 import dengine.kv.rows.RowSpace;
-import dengine.kv.rows.RowView;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
-/// Lets leases and small expiring keys exceed the quota by a reserve, if rows take at least as much
-/// space. A job that deletes rows usually takes a lock first.
+/// Lets leases and small expiring keys exceed the quota by a reserve, if rows take more space than
+/// keys. A job that deletes rows usually takes a lock first.
 ///
 /// Services can be any distance above the quota, so the reserve is not a higher limit. It records
 /// each item that it has admitted, and gets the space back once that item has left the store. These
@@ -43,9 +42,7 @@ public final class LockReserve implements QuotaReserve {
   /// @param serial keeps a sweep from removing a loan that was renewed meanwhile
   private record Loan(long bytes, long command, long serial) {}
 
-  /// @param bytes of the rows, counted up to [#MAX_BYTES]
-  private record RowSize(long bytes, long at) {}
-
+  private final RowShare rows;
   private final GuardedStore store;
   private final LongSupplier nanoTime;
   private final BargingLock lock = new BargingLock();
@@ -55,7 +52,6 @@ public final class LockReserve implements QuotaReserve {
   private final Map<Long, Long> inFlight = new ConcurrentHashMap<>();
 
   private volatile boolean isUsed;
-  private volatile @Nullable RowSize rowSize;
 
   // These are separate, so that rejected data cannot postpone the sweep that a lock needs.
   private final AtomicLong nextSweepForLocks;
@@ -70,16 +66,17 @@ public final class LockReserve implements QuotaReserve {
 
   private long lastHistoryBytes;
 
-  private LockReserve(GuardedStore store, LongSupplier nanoTime) {
+  private LockReserve(GuardedStore store, RowShare rows, LongSupplier nanoTime) {
     this.store = store;
+    this.rows = rows;
     this.nanoTime = nanoTime;
     this.nextSweepForLocks = new AtomicLong(nanoTime.getAsLong());
     this.nextSweepForData = new AtomicLong(nextSweepForLocks.get());
   }
 
   /// Creates the reserve of a store, and has it observe the applied commands.
-  public static LockReserve of(GuardedStore store, LongSupplier nanoTime) {
-    LockReserve reserve = new LockReserve(store, nanoTime);
+  public static LockReserve of(GuardedStore store, RowShare rows, LongSupplier nanoTime) {
+    LockReserve reserve = new LockReserve(store, rows, nanoTime);
     store.whenApplied(reserve::applied);
     return reserve;
   }
@@ -92,15 +89,13 @@ public final class LockReserve implements QuotaReserve {
     long size = Math.clamp(quotaBytes / QUOTA_SHARE, 1, MAX_BYTES);
     try {
       Claim claim = Claim.of(command, store).orElse(null);
-      if (claim == null || rowBytes() < size) {
+      if (claim == null || !rows.exceedsKeysBy(size)) {
         return false;
       }
       long limit = claim.mayBeData ? size / 2 : size;
-      if (lend(claim, command, limit)) {
-        return true;
-      }
-      sweep(claim.mayBeData ? nextSweepForData : nextSweepForLocks);
-      return lend(claim, command, limit);
+      BooleanSupplier lend = () -> lend(claim, command, limit);
+      return lend.getAsBoolean()
+          || sweepUntil(lend, claim.mayBeData ? nextSweepForData : nextSweepForLocks);
     } catch (StorageException | DEngineException unreadable) {
       return false; // the event loop may be asking, and the store reports its own failures
     }
@@ -141,60 +136,44 @@ public final class LockReserve implements QuotaReserve {
     return loan == null ? 0 : loan.bytes;
   }
 
-  /// Takes back the space of the items that are gone.
-  private void sweep(AtomicLong nextSweep) {
+  /// Takes back the space of items that are gone until `lend` succeeds, and returns whether it has.
+  /// Most locks are held briefly, so it reads the newest items first.
+  private boolean sweepUntil(BooleanSupplier lend, AtomicLong nextSweep) {
     long now = nanoTime.getAsLong();
     if (now - nextSweep.get() < 0) {
-      return;
+      return false;
     }
+    inFlight.values().removeIf(at -> now - at >= MAX_FLIGHT.toNanos());
     long before = lentBytes.get();
-    List<Map.Entry<Claim.Item, Loan>> gone =
+    List<Map.Entry<Claim.Item, Loan>> newestFirst =
         loans.entrySet().stream()
-            .filter(it -> !inFlight.containsKey(it.getValue().command) && !it.getKey().isIn(store))
+            .sorted(Comparator.comparingLong(it -> -it.getValue().serial))
             .toList();
+    for (Map.Entry<Claim.Item, Loan> loan : newestFirst) {
+      if (!inFlight.containsKey(loan.getValue().command) && !loan.getKey().isIn(store)) {
+        takeBack(loan.getKey(), loan.getValue());
+        if (lend.getAsBoolean()) {
+          return true;
+        }
+      }
+    }
+    // Another thread may have found what this one has missed.
+    boolean isLent = lend.getAsBoolean();
+    if (!isLent && lentBytes.get() == before) {
+      nextSweep.set(now + SCAN_PAUSE.toNanos());
+    }
+    return isLent;
+  }
+
+  private void takeBack(Claim.Item item, Loan loan) {
     lock.lock();
     try {
-      // If the total has changed, another thread has found what this one has missed.
-      if (gone.isEmpty() && lentBytes.get() == before) {
-        nextSweep.set(now + SCAN_PAUSE.toNanos());
-      }
-      for (Map.Entry<Claim.Item, Loan> loan : gone) {
-        if (loans.remove(loan.getKey(), loan.getValue())) {
-          lentBytes.addAndGet(-loan.getValue().bytes);
-        }
+      if (loans.remove(item, loan)) {
+        lentBytes.addAndGet(-loan.bytes);
       }
     } finally {
       lock.unlock();
     }
-  }
-
-  private long rowBytes() {
-    long now = nanoTime.getAsLong();
-    RowSize known = rowSize;
-    if (known == null || now - known.at >= SCAN_PAUSE.toNanos()) {
-      known = new RowSize(measureRows(), now);
-      rowSize = known;
-      inFlight.values().removeIf(at -> now - at >= MAX_FLIGHT.toNanos());
-    }
-    return known.bytes;
-  }
-
-  private long measureRows() {
-    byte[] from = RowSpace.MARKER.unsafeArray();
-    byte[] to = Arrays.copyOf(from, from.length + 1);
-    to[from.length] = (byte) 0xff; // no name in UTF-8 begins with it
-    long[] bytes = {0};
-    try (RowView rows = store.rows()) {
-      rows.visit(
-          from,
-          to,
-          false,
-          (key, value) -> {
-            bytes[0] += (long) key.length + value.length + Claim.RECORD_OVERHEAD;
-            return bytes[0] < MAX_BYTES;
-          });
-    }
-    return bytes[0];
   }
 
   private void applied(StateMachine.Batch batch) {

@@ -6,6 +6,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.service.ServiceFailedException;
 import dengine.engine.replica.SupportedVersions;
 import dengine.kv.rows.RowSpace;
+import dengine.machine.service.ConsumerRemoval;
 import dengine.machine.service.Outcome;
 import dengine.tables.HostNode;
 import dengine.tables.TableServices;
@@ -19,6 +20,10 @@ import java.util.concurrent.atomic.LongAdder;
 /// Takes an operator's requests to any stored service, whether this node runs it or not. It checks
 /// no permissions. Its futures complete on threads that must not be blocked. Thread-safe.
 public final class DataTools {
+
+  /// No node knows the position of a remote subscriber between two pages or two connections. So all
+  /// subscribers get the same time before a purge, which a stuck one cannot extend.
+  public static final Duration SUBSCRIBER_WAIT = Duration.ofSeconds(5);
 
   private final HostNode host;
   private final TableServices services;
@@ -38,14 +43,13 @@ public final class DataTools {
   /// keep, one sentence each.
   ///
   /// @param deadline of each of its steps
-  public CompletableFuture<List<String>> purge(Duration deadline) {
-    return host.whenCurrent(() -> new Purge(this, host, deadline).start(), deadline);
+  /// @param subscriberWait how long subscribers may still read the events that it drops
+  public CompletableFuture<List<String>> purge(Duration deadline, Duration subscriberWait) {
+    return host.whenCurrent(() -> new Purge(this, host, deadline).start(subscriberWait), deadline);
   }
 
-  /// Like [#purge], but first gives subscribers a few seconds to read the events that it drops.
-  public CompletableFuture<List<String>> purgeAfterSubscribers(Duration deadline) {
-    return host.whenCurrent(
-        () -> new Purge(this, host, deadline).startAfterSubscribers(), deadline);
+  ConsumerRemoval removal(String service) {
+    return services.removal(service);
   }
 
   /// Takes a request to the runner of a stored service.

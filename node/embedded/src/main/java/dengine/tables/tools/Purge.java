@@ -27,10 +27,6 @@ final class Purge {
   /// Under load, even a healthy consumer has not yet stored its latest position.
   private static final Duration CONSUMER_WAIT = Duration.ofSeconds(5);
 
-  /// No node knows the position of a remote subscriber between two pages or two connections. So all
-  /// subscribers get the same time, which a stuck one cannot extend.
-  private static final Duration SUBSCRIBER_WAIT = Duration.ofSeconds(5);
-
   /// The last event of each service before the wait for subscribers. Later events are kept.
   private final Map<String, Long> lastEvents = new HashMap<>();
 
@@ -48,12 +44,7 @@ final class Purge {
     this.deadline = deadline;
   }
 
-  CompletableFuture<List<String>> start() {
-    nextService();
-    return result;
-  }
-
-  CompletableFuture<List<String>> startAfterSubscribers() {
+  CompletableFuture<List<String>> start(Duration subscriberWait) {
     boolean hasEvents = false;
     for (String service : host.storedServices()) {
       ServiceSummary feed = host.stored(service, Header::read).summary();
@@ -61,10 +52,11 @@ final class Purge {
       hasEvents |= feed.firstEvent() <= feed.lastEvent();
     }
     if (!hasEvents) {
-      return start();
+      nextService();
+      return result;
     }
     // No entry has this index, so the wait ends by the node's clock, or when the node stops.
-    host.node().awaitApplied(Long.MAX_VALUE, SUBSCRIBER_WAIT, (unused, timeout) -> nextService());
+    host.node().awaitApplied(Long.MAX_VALUE, subscriberWait, (unused, timeout) -> nextService());
     return result;
   }
 

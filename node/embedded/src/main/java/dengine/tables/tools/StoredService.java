@@ -3,6 +3,7 @@ package dengine.tables.tools;
 import dengine.api.InvalidRequestException;
 import dengine.engine.Node;
 import dengine.kv.rows.RowView;
+import dengine.machine.service.ConsumerRemoval;
 import dengine.machine.service.Outcome;
 import dengine.machine.service.Page;
 import dengine.machine.service.PendingTimer;
@@ -87,6 +88,11 @@ public final class StoredService {
   public CompletableFuture<Set<String>> consumers(Duration deadline) {
     return whenCurrent(
         () -> host.stored(name, Header::read).summary().consumers().keySet(), deadline);
+  }
+
+  /// The check that must precede [#removeConsumer].
+  public ConsumerRemoval removal() {
+    return data.removal(name);
   }
 
   /// Removes a consumer, whether the leader runs the service or not.

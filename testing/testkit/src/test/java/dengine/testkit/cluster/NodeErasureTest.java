@@ -187,13 +187,13 @@ final class NodeErasureTest {
       doubts.diverged(node.nodeId(), 0);
       await().until(doubts::awaitsRewind);
 
-      assertThat(EngineTables.data(node).purge(HANG).join())
+      assertThat(EngineTables.data(node).purge(HANG, Duration.ZERO).join())
           .singleElement()
           .asString()
           .contains("moved back");
 
       doubts.recovered(node.nodeId(), node.node().appliedIndex());
-      await().until(() -> EngineTables.data(node).purge(HANG).join().isEmpty());
+      await().until(() -> EngineTables.data(node).purge(HANG, Duration.ZERO).join().isEmpty());
     }
   }
 
@@ -231,7 +231,8 @@ final class NodeErasureTest {
             Optional.of(engine.store()),
             unused -> CompletableFuture.completedFuture(List.of()),
             List::of,
-            List::of);
+            List::of,
+            Optional.empty());
     long index = eraser.purge(HANG).join().getIndex();
     assertThat(engine.node().services().obstaclesToErasing(index, HANG).join()).isEmpty();
     return eraser.eraseFiles(index, patience).join().getRemainingList();

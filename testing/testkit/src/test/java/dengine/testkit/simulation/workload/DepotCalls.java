@@ -43,6 +43,7 @@ final class DepotCalls {
 
   /// The default of `dengine erase`, which leaves time to compare the states.
   private static final Duration ERASURE_WAIT = Duration.ofSeconds(30);
+  private static final Duration SUBSCRIBER_WAIT = Duration.ofMillis(100);
   private static final int IMPORTED_ROWS = 18;
   private static final int CHUNK_ROWS = 6;
 
@@ -275,7 +276,7 @@ final class DepotCalls {
     anywhere(
         node ->
             onSuccess(
-                node.tools().purge(DEADLINE),
+                node.tools().purge(DEADLINE, SUBSCRIBER_WAIT),
                 report -> {
                   purges++;
                   checks.forEach(it -> it.accept(report));
@@ -293,9 +294,10 @@ final class DepotCalls {
               new NodeEraser(
                   node.node(),
                   Optional.of(node.engine().store()),
-                  node.tools()::purge,
+                  patience -> node.tools().purge(patience, SUBSCRIBER_WAIT),
                   List::of,
-                  List::of);
+                  List::of,
+                  Optional.empty());
           var erased = eraser.eraseFiles(checkedIndex, ERASURE_WAIT);
           erasures.add(() -> erased.isDone() || !node.equals(machine.running()));
           onSuccess(
