@@ -74,6 +74,10 @@ public interface ServiceSupport {
   /// about to take over, or the peer has only just started and its release is not known yet.
   boolean mayGetNewerLeader(int peer);
 
+  /// Whether a majority of the voters runs a release that covers this node's, or this node leads
+  /// because an operator chose it. Standalone servers do not count.
+  boolean runsPrevailingRelease();
+
   /// Whether the release of a running member has a feature, or is not known yet.
   boolean anyMemberMayHave(String service, int feature);
 

@@ -101,6 +101,11 @@ public final class NodeServices implements ServiceSupport {
   }
 
   @Override
+  public boolean runsPrevailingRelease() {
+    return loop.replicas().rollout().prevails();
+  }
+
+  @Override
   public List<String> releaseWarnings() {
     return loop.replicas().rollout().warnings();
   }

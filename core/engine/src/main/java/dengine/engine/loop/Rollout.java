@@ -52,6 +52,7 @@ final class Rollout {
   private volatile List<Integer> settledPeers = List.of();
   private volatile Optional<List<ServiceRelease>> running = Optional.empty();
   private volatile Map<Integer, ServiceRelease> known = Map.of();
+  private volatile boolean prevails;
   private volatile List<String> warnings = List.of();
 
   Rollout(int self, Raft raft, PeerReports reports) {
@@ -68,6 +69,11 @@ final class Rollout {
   /// See [dengine.engine.application.ServiceSupport#mayGetNewerLeader]. Any thread.
   boolean mayGetNewerLeader(int peer) {
     return !settledPeers.contains(peer);
+  }
+
+  /// See [dengine.engine.application.ServiceSupport#runsPrevailingRelease]. Any thread.
+  boolean prevails() {
+    return prevails;
   }
 
   /// Any thread.
@@ -180,6 +186,8 @@ final class Rollout {
             && (lacksIndex(self)
                 || voters.stream()
                     .anyMatch(id -> releases.isNewer(id) || releases.awaitsDescription(id)));
+    prevails =
+        releases.hasMajority(self, voters) || (leads() && chosenTerm == raft.hardState().term());
     running = releases.running(raft.membership().members());
     Map<Integer, ServiceRelease> settled = new TreeMap<>(releases.all());
     settled.keySet().removeIf(id -> id != self && releases.isStarting(id));

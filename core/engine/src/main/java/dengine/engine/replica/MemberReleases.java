@@ -157,8 +157,9 @@ public final class MemberReleases {
         : Optional.empty();
   }
 
-  private boolean hasMajority(int peer, List<Integer> voters) {
-    ServiceRelease release = of(peer).orElseThrow();
+  /// Whether most voters, not counting servers, have all that a member's known release has.
+  public boolean hasMajority(int member, List<Integer> voters) {
+    ServiceRelease release = of(member).orElseThrow();
     return 2 * voters.stream().filter(id -> runs(id, its -> its.covers(release))).count()
         > voters.stream().filter(id -> !is(id, Trait.SERVER)).count();
   }
