@@ -28,20 +28,33 @@ public final class TableIndex {
   ///
   /// @param table the name of the state's component
   public static TableIndex on(String table, String... components) {
-    return new TableIndex(new IndexParts(table, List.of(components), false, false));
+    return new TableIndex(new IndexParts(table, List.of(components), false, false, false));
   }
 
   /// Like [#on], but a write throws [dengine.api.service.UniqueIndexException] if another row has
   /// the same values. Values that include a null never conflict.
   public static TableIndex unique(String table, String... components) {
-    return new TableIndex(new IndexParts(table, List.of(components), true, false));
+    return new TableIndex(new IndexParts(table, List.of(components), true, false, false));
+  }
+
+  /// An index of the same components that ignores the case of all strings in lookups, bounds, order
+  /// and uniqueness. The rows keep their spelling. At least one component must be a string.
+  ///
+  /// It uses the simple case folding of Unicode 15.0, whatever the JDK and the locale. It is a
+  /// separate index from the case-sensitive one, and its name ends with `:ignoring-case`.
+  public TableIndex ignoringCase() {
+    return new TableIndex(
+        new IndexParts(
+            parts.table(), parts.components(), parts.unique(), true, parts.rewritesRows()));
   }
 
   /// The same index, with permission to store old rows again as this release reads them. That is
   /// needed if a constructor, a Kotlin default or a [conversion][Service#converted] changes an
   /// indexed value while a row is read. Only those rows are rewritten.
   public TableIndex rewritingRows() {
-    return new TableIndex(new IndexParts(parts.table(), parts.components(), parts.unique(), true));
+    return new TableIndex(
+        new IndexParts(
+            parts.table(), parts.components(), parts.unique(), parts.ignoresCase(), true));
   }
 
   /// The name in exceptions and tools, such as `articles.tags+createdAt` or `users.email:unique`.

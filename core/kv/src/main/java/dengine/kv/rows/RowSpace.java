@@ -27,6 +27,9 @@ public final class RowSpace {
   /// store either, but keeps out earlier releases, whose ids would go back.
   public static final int ID_VERSION = 8;
 
+  /// The first version in which an index may ignore case. Earlier releases cannot maintain one.
+  public static final int CASE_FOLDING_VERSION = 8;
+
   private static final int PREFIX_BYTES = 12;
   private static final byte HIGHEST = (byte) 0xff;
 

@@ -8,7 +8,11 @@ import java.util.Set;
 ///
 /// @param rewritesRows whether rows may be stored again as the release reads them
 public record IndexParts(
-    String table, List<String> components, boolean unique, boolean rewritesRows) {
+    String table,
+    List<String> components,
+    boolean unique,
+    boolean ignoresCase,
+    boolean rewritesRows) {
   /// The most components of an index.
   public static final int MAX_COMPONENTS = 8;
 
@@ -24,6 +28,10 @@ public record IndexParts(
   }
 
   public String name() {
-    return table + "." + String.join("+", components) + (unique ? ":unique" : "");
+    return table
+        + "."
+        + String.join("+", components)
+        + (unique ? ":unique" : "")
+        + (ignoresCase ? ":ignoring-case" : "");
   }
 }

@@ -112,16 +112,17 @@ final class ComponentPath {
   }
 
   /// @throws IllegalArgumentException if the component does not exist, or cannot be indexed
-  IndexSpec.Column column() {
+  IndexSpec.Column column(boolean ignoresCase) {
     if (problem != null) {
       throw new IllegalArgumentException(problem);
     }
     String type = partAt(path).type();
     KeyKind kind = KeyKind.named(type).orElseThrow(() -> unsupported(type));
     boolean isPrimitive = Character.isLowerCase(type.charAt(0)) && kind != KeyKind.STRING;
+    boolean isFolded = ignoresCase && type.equals("String");
     return isOfKey
-        ? new IndexSpec.OfKey(kind, List.copyOf(keys.leaves().keySet()).indexOf(path))
-        : new IndexSpec.OfRow(kind, new ValuePath(steps), isPrimitive);
+        ? new IndexSpec.OfKey(kind, isFolded, List.copyOf(keys.leaves().keySet()).indexOf(path))
+        : new IndexSpec.OfRow(kind, isFolded, new ValuePath(steps), isPrimitive);
   }
 
   private IllegalArgumentException unsupported(String type) {

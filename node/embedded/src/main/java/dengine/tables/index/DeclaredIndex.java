@@ -44,8 +44,8 @@ public record DeclaredIndex(
             case OptionalLong optional -> optional.isPresent() ? optional.getAsLong() : null;
             case null, default -> values[i];
           };
-      KeyKind kind = spec.columns().get(column).kind();
-      RowValues.write(kind, value == null ? null : stored(column, kind, value), out);
+      IndexSpec.Column target = spec.columns().get(column);
+      RowValues.write(target, value == null ? null : stored(column, target.kind(), value), out);
     }
     return out.toByteArray();
   }

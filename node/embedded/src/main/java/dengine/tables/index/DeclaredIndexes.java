@@ -89,7 +89,11 @@ public final class DeclaredIndexes {
             table.storedName(),
             index.unique(),
             List.copyOf(Objects.requireNonNull(table.keys()).leaves().values()),
-            paths.stream().map(ComponentPath::column).toList());
+            paths.stream().map(path -> path.column(index.ignoresCase())).toList());
+    if (index.ignoresCase() && !spec.ignoresCase()) {
+      throw new IllegalArgumentException(
+          "none of its components is a string; remove ignoringCase()");
+    }
     return new DeclaredIndex(
         index.name(),
         index,
@@ -110,7 +114,9 @@ public final class DeclaredIndexes {
 
   private String storedName(IndexParts index, TableType table) {
     var components = pathsOf(index, table).stream().map(ComponentPath::storedName).toList();
-    return new IndexParts(table.storedName(), components, index.unique(), false).name();
+    return new IndexParts(
+            table.storedName(), components, index.unique(), index.ignoresCase(), false)
+        .name();
   }
 
   /// A hash of the classes with which this release reads a table's rows. Releases with the same

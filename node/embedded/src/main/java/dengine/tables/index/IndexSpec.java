@@ -1,6 +1,7 @@
 package dengine.tables.index;
 
 import dengine.json.ValuePath;
+import dengine.kv.rows.RowSpace;
 import dengine.tables.schema.Fields;
 import dengine.tables.schema.KeyKind;
 import java.io.DataInputStream;
@@ -25,16 +26,23 @@ public record IndexSpec(
 
   static final int MAX_STEPS = 32;
 
+  /// The stored kind of a column that ignores case. Releases without [CaseFolding] reject it.
+  private static final String FOLDED_STRING = "FOLDED_STRING";
+
   /// One component of an index.
   public sealed interface Column {
     KeyKind kind();
+
+    /// Whether the values are strings, and the entries have their [CaseFolding].
+    boolean ignoresCase();
   }
 
   /// A value of the key, by its position in [IndexSpec#key].
-  record OfKey(KeyKind kind, int position) implements Column {}
+  record OfKey(KeyKind kind, boolean ignoresCase, int position) implements Column {}
 
   /// A value of the row. If a primitive one is absent, it is read as 0 or false.
-  record OfRow(KeyKind kind, ValuePath path, boolean isPrimitive) implements Column {}
+  record OfRow(KeyKind kind, boolean ignoresCase, ValuePath path, boolean isPrimitive)
+      implements Column {}
 
   /// @throws IllegalArgumentException if the columns are not supported
   public IndexSpec {
@@ -54,6 +62,15 @@ public record IndexSpec(
     if (collections > 1) {
       throw new IllegalArgumentException("only one of its components may be in a collection");
     }
+  }
+
+  boolean ignoresCase() {
+    return columns.stream().anyMatch(Column::ignoresCase);
+  }
+
+  /// The version of the state machine that the cluster needs before it may store this index.
+  public int requiredVersion() {
+    return ignoresCase() ? RowSpace.CASE_FOLDING_VERSION : RowSpace.INDEX_VERSION;
   }
 
   /// Whether two versions of a stored row certainly have the same entries.
@@ -116,7 +133,7 @@ public record IndexSpec(
     }
     out.writeByte(columns.size());
     for (Column column : columns) {
-      out.writeUTF(column.kind().name());
+      out.writeUTF(column.ignoresCase() ? FOLDED_STRING : column.kind().name());
       out.writeBoolean(column instanceof OfRow);
       switch (column) {
         case OfKey part -> out.writeShort(part.position);
@@ -140,13 +157,19 @@ public record IndexSpec(
       var key = strings(in, in.readUnsignedShort()).stream().map(KeyKind::valueOf).toList();
       List<Column> columns = new ArrayList<>();
       for (int count = in.readUnsignedByte(); count > 0; count--) {
-        KeyKind kind = KeyKind.valueOf(in.readUTF());
+        String kindName = in.readUTF();
+        boolean ignoresCase = kindName.equals(FOLDED_STRING);
+        KeyKind kind = ignoresCase ? KeyKind.STRING : KeyKind.valueOf(kindName);
         if (in.readBoolean()) {
           boolean isPrimitive = in.readBoolean();
           columns.add(
-              new OfRow(kind, new ValuePath(strings(in, in.readUnsignedByte())), isPrimitive));
+              new OfRow(
+                  kind,
+                  ignoresCase,
+                  new ValuePath(strings(in, in.readUnsignedByte())),
+                  isPrimitive));
         } else {
-          columns.add(new OfKey(kind, in.readUnsignedShort()));
+          columns.add(new OfKey(kind, ignoresCase, in.readUnsignedShort()));
         }
       }
       return new IndexSpec(name, table, unique, key, List.copyOf(columns));

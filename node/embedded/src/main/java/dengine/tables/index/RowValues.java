@@ -45,7 +45,7 @@ public record RowValues(List<byte[]> tuples, @Nullable String misfit, boolean is
       for (IndexSpec.Column column : index.columns()) {
         switch (column) {
           case IndexSpec.OfKey part ->
-              tuples = append(tuples, List.of(ofKey(index, key, part.position())), key);
+              tuples = append(tuples, List.of(ofKey(index, key, part)), key);
           case IndexSpec.OfRow value -> {
             var found = new Found(value);
             value.path().read(row, 1, found);
@@ -62,12 +62,18 @@ public record RowValues(List<byte[]> tuples, @Nullable String misfit, boolean is
     }
   }
 
-  private static byte[] ofKey(IndexSpec index, byte[] key, int position) {
+  private static byte[] ofKey(IndexSpec index, byte[] key, IndexSpec.OfKey column) {
+    int position = column.position();
     int start = 0;
     for (int i = 0; i < position; i++) {
       start = index.key().get(i).end(key, start);
     }
     int length = index.key().get(position).end(key, start) - start;
+    if (column.ignoresCase()) {
+      var out = new ByteArrayOutputStream();
+      write(column, column.kind().read(ByteBuffer.wrap(key, start, length)), out);
+      return out.toByteArray();
+    }
     return ByteBuffer.allocate(1 + length).put(IndexSpec.PRESENT).put(key, start, length).array();
   }
 
@@ -108,10 +114,10 @@ public record RowValues(List<byte[]> tuples, @Nullable String misfit, boolean is
   }
 
   /// Appends one value of an entry.
-  static void write(KeyKind kind, @Nullable Object value, ByteArrayOutputStream out) {
+  static void write(IndexSpec.Column column, @Nullable Object value, ByteArrayOutputStream out) {
     out.write(value == null ? IndexSpec.NULL : IndexSpec.PRESENT);
     if (value != null) {
-      kind.write(value, out);
+      column.kind().write(column.ignoresCase() ? CaseFolding.fold((String) value) : value, out);
     }
   }
 
@@ -144,8 +150,7 @@ public record RowValues(List<byte[]> tuples, @Nullable String misfit, boolean is
           texts.size() == 1 ? new ArrayList<>(1) : new TreeSet<byte[]>(Arrays::compareUnsigned);
       for (String text : texts) {
         var out = new ByteArrayOutputStream();
-        write(
-            column.kind(), text == null ? null : ValuePath.parse(text, column.kind().type()), out);
+        write(column, text == null ? null : ValuePath.parse(text, column.kind().type()), out);
         values.add(out.toByteArray());
       }
       return values;

@@ -62,7 +62,9 @@ public final class IndexFormats {
                           TableIndex.on("orders", "lines.sizes", "key.zoned.instant"),
                           TableIndex.on("orders", "at.flag", "at.span", "at.day", "at.id"),
                           within("at.local.", "date", "time", "both", "year", "month"),
-                          within("at.zoned.", "time", "offset", "zone", "instant")))
+                          within("at.zoned.", "time", "offset", "zone", "instant"),
+                          TableIndex.on("orders", "name", "lines.product", "key.id")
+                              .ignoringCase()))
               .state()
               .indexes()
               .all());
@@ -73,7 +75,7 @@ public final class IndexFormats {
       ROWS.encode(
           new Order(
               "a\0\"},\\",
-              List.of(new Line("tea", List.of(-1, 2)), new Line(null, List.of())),
+              List.of(new Line("TÉȺ𐐀", List.of(-1, 2)), new Line(null, List.of())),
               someKey()),
           null,
           null);
@@ -144,6 +146,7 @@ public final class IndexFormats {
     var row = new IndexRequest.Replacement(utf8("key"), utf8("\0{}"), utf8("\0{\"a\":1}"));
     return Stream.of(
             new IndexRequest.Build(INDEXES.get(1).spec()),
+            new IndexRequest.Build(INDEXES.getLast().spec()),
             new IndexRequest.Publish(1),
             new IndexRequest.Confirm(1, 2),
             new IndexRequest.Rewrite(1, 2, List.of(row)),
