@@ -6,7 +6,6 @@ import dengine.api.RejectedException;
 import dengine.engine.Node;
 import dengine.engine.application.ServiceRelease;
 import dengine.engine.spi.StorageException;
-import dengine.kv.rows.RowSpace;
 import dengine.machine.service.Outcome;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.index.IndexSpec;
@@ -66,7 +65,7 @@ final class NodeIndexes implements IndexHost {
     nextRound = now;
     try (StoredRows rows = new StoredRows(service)) {
       keeper.round(rows.open(parts.host().rows()), now);
-      if (keeper.obstacles().isEmpty() && keeper.need() == IndexKeeper.Need.NOTHING) {
+      if (keeper.obstacles().isEmpty()) {
         nextRound = now + QUIET_NANOS;
       }
     } catch (RejectedException | StorageException unavailable) {
@@ -89,11 +88,9 @@ final class NodeIndexes implements IndexHost {
 
   /// What the indexes mean for the choice of the leader.
   Set<ServiceRelease.Trait> traits() {
-    return switch (keeper.leaderLacksService() ? IndexKeeper.Need.NOTHING : keeper.need()) {
-      case NOTHING -> Set.of();
-      case LEADERSHIP -> Set.of(ServiceRelease.Trait.EAGER);
-      case INDEX -> Set.of(ServiceRelease.Trait.LACKS_INDEX);
-    };
+    return keeper.needsStandIn() && !keeper.leaderLacksService()
+        ? Set.of(ServiceRelease.Trait.LACKS_INDEX)
+        : Set.of();
   }
 
   IndexKeeper keeper() {
@@ -105,9 +102,25 @@ final class NodeIndexes implements IndexHost {
   }
 
   @Override
-  public boolean supportsIndexes() {
-    return node.committedMembership().membership().version().stateMachine()
-        >= RowSpace.INDEX_VERSION;
+  public int version() {
+    return node.committedMembership().membership().version().stateMachine();
+  }
+
+  @Override
+  public boolean runsPrevailingRelease() {
+    return node.services().runsPrevailingRelease();
+  }
+
+  @Override
+  public boolean isDeclaredByAll(IndexSpec index) {
+    var known = node.services().memberReleases().values();
+    return 2 * known.size() > node.committedMembership().membership().members().size()
+        && known.stream()
+            .allMatch(
+                it ->
+                    !it.has(service)
+                        || it.isAbridged(service)
+                        || it.has(service, ServiceFeatures.of(index)));
   }
 
   @Override

@@ -196,6 +196,11 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
     return indexes.keeper().obstacles();
   }
 
+  /// What is wrong with some rows of the indexes that can be used.
+  public List<String> indexWarnings() {
+    return indexes.keeper().warnings();
+  }
+
   public IndexGate indexGate() {
     return parts.indexes();
   }

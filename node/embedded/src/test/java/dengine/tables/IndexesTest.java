@@ -7,12 +7,18 @@ import static org.awaitility.Awaitility.await;
 import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.embedded.EmbeddedEngine;
+import dengine.kv.rows.RowBatch;
 import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.machine.TableIndex;
+import dengine.proto.v1.IndexReference;
+import dengine.tables.state.Keys;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -98,6 +104,43 @@ final class IndexesTest {
     }
   }
 
+  @Test
+  void anIndexThatRelease060HasDemotedWorksAgainAndNamesItsRows() throws Exception {
+    try (var cluster = new TablesCluster(directory, 1).startAll(PLAIN)) {
+      cluster.node(1).service(PLAIN).submit(new Put(0, 3, "u"));
+      cluster.node(1).service(PLAIN).submit(new Rename(77, "u1"));
+      awaitReason(cluster.start(1, INDEXED), "has failed");
+
+      dropFlags(cluster.start(1));
+      var upgraded = cluster.start(1, INDEXED);
+      upgraded.waitReady(TablesCluster.PATIENCE);
+
+      assertThat(upgraded.service(INDEXED).read(IndexesTest::count)).isEqualTo(4);
+      var inspector = upgraded.remoteServices().getFirst().inspector();
+      assertThat(inspector.problems().toString()).contains("works, but rows conflict");
+      var index = IndexReference.newBuilder().setTable("names").setId(1).build();
+      assertThat(inspector.indexProblems(index, TablesCluster.PATIENCE).get().getExamplesList())
+          .containsExactly("the rows 1 and 77 have the same value");
+    }
+  }
+
+  /// Stores a catalog with one index as release 0.6.0 does.
+  private static void dropFlags(EmbeddedEngine node) {
+    node.waitReady(TablesCluster.PATIENCE);
+    long epoch = propose(node, RowBatch.takeover("users")).revision();
+    byte[] key = Keys.of(Keys.CATALOG);
+    byte[] catalog = Site.host(node).stored("users", rows -> rows.get(key));
+    var write = new RowBatch.Write(key, Arrays.copyOf(catalog, catalog.length - 1));
+    assertThat(propose(node, RowBatch.encode("users", epoch, 1, List.of(write))).applied())
+        .isTrue();
+  }
+
+  private static RowBatch.Result propose(EmbeddedEngine node, byte[] batch) {
+    var ended = new CompletableFuture<Object>();
+    node.node().propose(batch, TablesCluster.PATIENCE, (result, failure) -> ended.complete(result));
+    return (RowBatch.Result) ended.join();
+  }
+
   record Mail(String address) {}
 
   record Mails(Table<Integer, Mail> mails) {}
@@ -112,7 +155,7 @@ final class IndexesTest {
 
   @Test
   @Tag("medium")
-  void aNodeThatMustRewriteRowsGetsTheLeadershipAndAcceptsNoDuplicateMeanwhile() {
+  void aNodeThatMustRewriteRowsChangesNoneUntilItsReleaseHasTakenOver() {
     var index = TableIndex.unique("mails", "address").rewritingRows();
     var first =
         Service.transactional("mails", Mails.class)
@@ -131,12 +174,24 @@ final class IndexesTest {
       cluster.node(1).service(first).submit(new Put(0, 20_000, "U"));
 
       var upgraded = cluster.start(2, second);
-      await().atMost(TablesCluster.PATIENCE).until(upgraded::isLeader);
+      upgraded.waitReady(TablesCluster.PATIENCE);
+      var old = cluster.node(1).service(first);
+      old.submit(new Put(20_000, 20_001, "U"));
+      await()
+          .atMost(TablesCluster.PATIENCE)
+          .until(
+              () -> upgraded.service(second).read(it -> it.mails.by(index, "u20000").count() == 1));
+      assertThat(old.<String>read(it -> it.mails.get(0).orElseThrow().address)).isEqualTo("U0");
+
+      cluster.start(3, second);
+      await()
+          .atMost(TablesCluster.PATIENCE)
+          .until(() -> old.read(it -> it.mails.get(20_000).orElseThrow().address.equals("u20000")));
 
       assertThatThrownBy(() -> upgraded.service(second).submit(new Put(-1, 0, "u19999")))
           .isInstanceOf(CommandRejectedException.class);
       assertThat(upgraded.service(second).<Long>read(it -> it.mails.by(index).atLeast("u").count()))
-          .isEqualTo(20_000);
+          .isEqualTo(20_001);
     }
   }
 

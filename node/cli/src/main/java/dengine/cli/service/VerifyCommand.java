@@ -38,6 +38,7 @@ final class VerifyCommand extends ToolCommand {
   private static final class Result {
     final IndexInfo index;
     final List<String> examples = new ArrayList<>();
+    List<String> problems = List.of();
     long rows;
     long entries;
     long faults;
@@ -77,7 +78,9 @@ final class VerifyCommand extends ToolCommand {
           "faults",
           faults,
           "examples",
-          examples);
+          examples,
+          "problems",
+          problems);
     }
   }
 
@@ -133,6 +136,10 @@ final class VerifyCommand extends ToolCommand {
       result.add(page);
       request.setFrom(page.getNext());
     }
+    if (result.index.getProblems() > 0) {
+      result.problems =
+          tools.read(node -> node.listIndexProblems(request.getIndex())).getExamplesList();
+    }
   }
 
   private void print(List<Result> results) {
@@ -152,6 +159,10 @@ final class VerifyCommand extends ToolCommand {
         results.stream().map(Result::json).toList(),
         results.stream().map(Result::verdict).toList());
     for (Result result : results) {
+      if (output.format == OutputFormat.TABLE) {
+        result.problems.forEach(
+            problem -> context.out().println(result.index.getName() + ": " + text(problem)));
+      }
       if (result.faults > 0 && output.format == OutputFormat.TABLE) {
         String name = result.index.getName();
         result.examples.forEach(example -> context.out().println(name + ": " + text(example)));

@@ -141,6 +141,7 @@ public final class Inspector implements ServiceInspector {
     }
     if (running instanceof TableService<?, ?> tables) {
       tables.indexObstacles().forEach(obstacle -> problems.add(obstacle.message()));
+      problems.addAll(tables.indexWarnings());
     }
     return problems.stream().map(it -> "service " + running().types().name() + ": " + it).toList();
   }

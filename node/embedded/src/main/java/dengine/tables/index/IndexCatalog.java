@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The indexes that a service has stored, as `1 lastId:4 count:4 index...`.
+/// The indexes that a service has stored, as `1 lastId:4 count:4 index... [flags:1...]`.
 ///
 /// @param indexes oldest first
 public record IndexCatalog(int lastId, List<StoredIndex> indexes) {
@@ -71,6 +71,9 @@ public record IndexCatalog(int lastId, List<StoredIndex> indexes) {
           for (StoredIndex index : indexes) {
             index.write(out);
           }
+          for (StoredIndex index : indexes) {
+            out.writeByte(index.flagBits());
+          }
         });
   }
 
@@ -89,6 +92,9 @@ public record IndexCatalog(int lastId, List<StoredIndex> indexes) {
       List<StoredIndex> indexes = new ArrayList<>();
       for (int count = in.readInt(); count > 0; count--) {
         indexes.add(StoredIndex.read(in));
+      }
+      for (int i = 0; i < indexes.size(); i++) {
+        indexes.set(i, indexes.get(i).withFlagBits(in.read()));
       }
       return new IndexCatalog(lastId, List.copyOf(indexes));
     } catch (IOException malformed) {

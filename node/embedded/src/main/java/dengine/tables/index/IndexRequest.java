@@ -13,7 +13,7 @@ public sealed interface IndexRequest {
   /// Starts a build, unless the index exists.
   record Build(IndexSpec spec) implements IndexRequest {}
 
-  /// Makes a built index ready, unless it has problems.
+  /// Makes a built index ready, unless it has problems and is not inherited.
   record Publish(int id) implements IndexRequest {}
 
   /// Records that the [writer][StoredIndex.Writer] of this epoch reads all rows as they are stored.
@@ -21,6 +21,12 @@ public sealed interface IndexRequest {
 
   /// Replaces rows with what that writer would store for them.
   record Rewrite(int id, long since, List<Replacement> rows) implements IndexRequest {}
+
+  /// Indexes rows as if they had been replaced, and leaves them as they are. It needs cluster
+  /// version 3.8.
+  ///
+  /// @param code with which the sender reads the rows
+  record Substitute(int id, long code, List<Replacement> rows) implements IndexRequest {}
 
   /// Starts to delete an index. A node that declares it has it built again.
   record Drop(int id) implements IndexRequest {}
@@ -45,14 +51,23 @@ public sealed interface IndexRequest {
       case Rewrite(int id, long since, List<Replacement> rows) -> {
         begin(4, id, out);
         out.writeLong(since);
-        out.writeInt(rows.size());
-        for (Replacement row : rows) {
-          SizedBytes.write(row.key, out);
-          SizedBytes.write(row.old, out);
-          SizedBytes.write(row.value, out);
-        }
+        write(rows, out);
+      }
+      case Substitute(int id, long code, List<Replacement> rows) -> {
+        begin(6, id, out);
+        out.writeLong(code);
+        write(rows, out);
       }
       case Drop(int id) -> begin(5, id, out);
+    }
+  }
+
+  private static void write(List<Replacement> rows, DataOutputStream out) throws IOException {
+    out.writeInt(rows.size());
+    for (Replacement row : rows) {
+      SizedBytes.write(row.key, out);
+      SizedBytes.write(row.old, out);
+      SizedBytes.write(row.value, out);
     }
   }
 
@@ -69,6 +84,7 @@ public sealed interface IndexRequest {
       case 3 -> new Confirm(in.readInt(), in.readLong());
       case 4 -> new Rewrite(in.readInt(), in.readLong(), replacements(in));
       case 5 -> new Drop(in.readInt());
+      case 6 -> new Substitute(in.readInt(), in.readLong(), replacements(in));
       default -> throw new IOException("an unknown request about an index");
     };
   }

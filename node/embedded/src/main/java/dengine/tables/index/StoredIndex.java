@@ -5,11 +5,36 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The replicated state of an index, apart from its entries and their [IndexSize].
 ///
 /// @param id in the keys of its entries; never reused
-public record StoredIndex(int id, IndexSpec spec, Phase phase, Writer writer) {
+public record StoredIndex(int id, IndexSpec spec, Phase phase, Writer writer, Set<Flag> flags) {
+  /// What release 0.6.0 does not record. It drops the flags when it writes the catalog.
+  public enum Flag {
+    /// That release has left the index [Built], possibly after it had been [Ready].
+    INHERITED(1),
+    /// It is [Ready], and some rows conflict or do not fit. That release could not maintain such an
+    /// index, so the phase is stored as [Built].
+    HAS_PROBLEMS(2),
+    /// It may hold other values for a row than the stored ones. This needs cluster version 3.8.
+    HAS_SUBSTITUTES(4);
+
+    private final int bit;
+
+    Flag(int bit) {
+      this.bit = bit;
+    }
+  }
+
+  /// An index without flags.
+  public StoredIndex(int id, IndexSpec spec, Phase phase, Writer writer) {
+    this(id, spec, phase, writer, Set.of());
+  }
+
   /// Where an index is in its life.
   public sealed interface Phase {}
 
@@ -22,7 +47,7 @@ public record StoredIndex(int id, IndexSpec spec, Phase phase, Writer writer) {
   /// not declare it, so that an abandoned rollout changes nothing.
   public record Built() implements Phase {}
 
-  /// Lookups may use it, and it binds every release.
+  /// Lookups may use it, and it binds every release. Only a drop ends this phase.
   public record Ready() implements Phase {}
 
   /// Its entries are being deleted, from `cursor` on.
@@ -51,11 +76,50 @@ public record StoredIndex(int id, IndexSpec spec, Phase phase, Writer writer) {
   }
 
   public StoredIndex with(Phase next) {
-    return new StoredIndex(id, spec, next, writer);
+    return new StoredIndex(id, spec, next, writer, flags);
   }
 
   public StoredIndex with(Writer next) {
-    return new StoredIndex(id, spec, phase, next);
+    return new StoredIndex(id, spec, phase, next, flags);
+  }
+
+  /// Sets or clears a flag.
+  public StoredIndex with(Flag flag, boolean isSet) {
+    Set<Flag> next =
+        Stream.of(Flag.values())
+            .filter(it -> it == flag ? isSet : is(it))
+            .collect(Collectors.toUnmodifiableSet());
+    return new StoredIndex(id, spec, phase, writer, next);
+  }
+
+  public boolean is(Flag flag) {
+    return flags.contains(flag);
+  }
+
+  public boolean isReady() {
+    return phase instanceof Ready;
+  }
+
+  public boolean hasSubstitutes() {
+    return is(Flag.HAS_SUBSTITUTES);
+  }
+
+  int flagBits() {
+    return flags.stream().mapToInt(flag -> flag.bit).sum();
+  }
+
+  /// Completes an index that has been [#read].
+  ///
+  /// @param bits negative if release 0.6.0 has written the catalog
+  StoredIndex withFlagBits(int bits) {
+    if (bits < 0) {
+      return with(Flag.INHERITED, phase instanceof Built);
+    }
+    StoredIndex index = this;
+    for (Flag flag : Flag.values()) {
+      index = index.with(flag, (bits & flag.bit) != 0);
+    }
+    return phase instanceof Built && index.is(Flag.HAS_PROBLEMS) ? index.with(new Ready()) : index;
   }
 
   /// Whether it has the entries of all rows.
@@ -88,7 +152,7 @@ public record StoredIndex(int id, IndexSpec spec, Phase phase, Writer writer) {
         out.writeLong(rows);
       }
       case Built() -> out.writeByte(2);
-      case Ready() -> out.writeByte(3);
+      case Ready() -> out.writeByte(is(Flag.HAS_PROBLEMS) ? 2 : 3);
       case Dropping(byte[] cursor, long bytesPerRow) -> {
         out.writeByte(4);
         SizedBytes.write(cursor, out);

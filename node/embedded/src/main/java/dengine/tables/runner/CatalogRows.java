@@ -7,10 +7,12 @@ import dengine.tables.index.IndexRequest;
 import dengine.tables.index.IndexSize;
 import dengine.tables.index.IndexSpec;
 import dengine.tables.index.StoredIndex;
+import dengine.tables.index.StoredIndex.Flag;
 import dengine.tables.state.CallIndexes;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexGate;
 import dengine.tables.state.Keys;
+import dengine.tables.state.Substitutes;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -69,10 +71,19 @@ final class CatalogRows {
           .filter(it -> !it.writer().hasForeignRows())
           .ifPresent(it -> update(it.with(it.writer().withForeignRows())));
     }
-    if (effect.growth().problems() > 0) {
-      find(id)
-          .filter(it -> it.phase() instanceof StoredIndex.Ready)
-          .ifPresent(it -> update(it.with(new StoredIndex.Built())));
+    if (effect.growth().problems() != 0) {
+      find(id).filter(StoredIndex::isReady).ifPresent(this::makeReady);
+    }
+  }
+
+  private void makeReady(StoredIndex index) {
+    StoredIndex ready =
+        index
+            .with(new StoredIndex.Ready())
+            .with(Flag.INHERITED, false)
+            .with(Flag.HAS_PROBLEMS, sizeOf(index).problems() > 0);
+    if (!ready.equals(index)) {
+      update(ready);
     }
   }
 
@@ -103,17 +114,25 @@ final class CatalogRows {
       }
       case IndexRequest.Rewrite rewrite -> {
         return find(rewrite.id())
-            .filter(index -> index.writer().since() == rewrite.since())
-            .flatMap(index -> rewrite(index.spec().table(), rewrite.rows(), space));
+            .filter(index -> index.isComplete() && index.writer().since() == rewrite.since())
+            .flatMap(index -> replace(index, rewrite.rows(), CallIndexes::rewrite, space));
+      }
+      case IndexRequest.Substitute substitute -> {
+        return find(substitute.id())
+            .filter(StoredIndex::isComplete)
+            .flatMap(index -> substitute(index, substitute, space));
       }
       case IndexRequest.Publish(int id) ->
           find(id)
-              .filter(it -> it.phase() instanceof StoredIndex.Built && sizeOf(it).problems() == 0)
-              .ifPresent(it -> update(it.with(new StoredIndex.Ready())));
+              .filter(it -> it.phase() instanceof StoredIndex.Built)
+              .filter(it -> sizeOf(it).problems() == 0 || it.is(Flag.INHERITED))
+              .ifPresent(this::makeReady);
       case IndexRequest.Confirm(int id, long since) ->
           find(id)
               .filter(it -> it.writer().since() == since)
-              .ifPresent(it -> update(it.with(it.writer().checked())));
+              .filter(it -> Substitutes.areGone(CallRows.ofQuery(rows.layer), it))
+              .ifPresent(
+                  it -> update(it.with(it.writer().checked()).with(Flag.HAS_SUBSTITUTES, false)));
       case IndexRequest.Drop(int id) ->
           find(id).ifPresent(it -> update(it.with(new StoredIndex.Dropping(NOTHING, 0))));
     }
@@ -161,15 +180,42 @@ final class CatalogRows {
     return excess;
   }
 
-  private Optional<String> rewrite(
-      String table, List<IndexRequest.Replacement> replacements, SpaceAccount.Share space) {
+  /// Substitutes change what lookups find, so they are refused if another release may use the
+  /// index. Removing them is always permitted.
+  private Optional<String> substitute(
+      StoredIndex index, IndexRequest.Substitute request, SpaceAccount.Share space) {
+    boolean onlyRemoves =
+        !request.rows().isEmpty()
+            && request.rows().stream().allMatch(row -> Arrays.equals(row.old(), row.value()));
+    boolean isSendersOwn =
+        gate.declared().find(index.spec()) == null
+            || (request.code() == index.writer().code()
+                && (!index.isReady() || index.hasSubstitutes()));
+    if (!isSendersOwn && !onlyRemoves) {
+      return Optional.of("another release uses the index");
+    }
+    StoredIndex marked = onlyRemoves ? index : index.with(Flag.HAS_SUBSTITUTES, true);
+    if (!marked.equals(index)) {
+      update(marked);
+    }
+    return replace(marked, request.rows(), CallIndexes::substitute, space);
+  }
+
+  private interface Replacer {
+    void apply(CallIndexes call, StoredIndex index, IndexRequest.Replacement row);
+  }
+
+  private Optional<String> replace(
+      StoredIndex index,
+      List<IndexRequest.Replacement> replacements,
+      Replacer replacer,
+      SpaceAccount.Share space) {
     CallIndexes call = begin(null);
-    byte[] prefix = Keys.rowsOf(table);
+    byte[] prefix = Keys.rowsOf(index.spec().table());
     try {
       for (IndexRequest.Replacement row : replacements) {
-        byte[] key = Keys.concat(prefix, row.key());
-        if (Arrays.equals(call.rows().get(key), row.old())) {
-          call.rewrite(table, prefix, key, row.old(), row.value());
+        if (Arrays.equals(call.rows().get(Keys.concat(prefix, row.key())), row.old())) {
+          replacer.apply(call, index, row);
         }
       }
     } catch (RuntimeException thrown) {
@@ -177,6 +223,9 @@ final class CatalogRows {
         throw thrown;
       }
       return Optional.of("a row cannot be rewritten: " + thrown.getMessage());
+    }
+    if (call.rows().bytes() > CallRows.MAX_BYTES) {
+      return Optional.of("the rows have too many entries to be rewritten; shorten their keys");
     }
     if (!commit(call.rows(), space, Long.MAX_VALUE)) {
       return Optional.of(

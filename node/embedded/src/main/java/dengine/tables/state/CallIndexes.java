@@ -4,6 +4,7 @@ import dengine.api.service.UniqueIndexException;
 import dengine.tables.index.DeclaredIndex;
 import dengine.tables.index.DeclaredIndexes;
 import dengine.tables.index.IndexCatalog;
+import dengine.tables.index.IndexRequest;
 import dengine.tables.index.IndexSpec;
 import dengine.tables.index.RowValues;
 import dengine.tables.index.StoredIndex;
@@ -74,10 +75,28 @@ public final class CallIndexes {
     rows.write(key, old, row, sizeKey, changes);
   }
 
-  /// Stores a row as it is read anyway. A violation exists already, so it becomes a problem of its
-  /// index, which names the rows.
-  public void rewrite(String table, byte[] prefix, byte[] key, byte[] old, byte[] row) {
-    rows.write(key, old, row, null, changes(table, Keys.without(prefix, key), old, row));
+  /// Stores a row as it is read anyway, unless that would violate a ready index. The row must have
+  /// its old value.
+  public void rewrite(StoredIndex index, IndexRequest.Replacement row) {
+    String table = index.spec().table();
+    List<IndexChange> changes = changes(table, row.key(), row.old(), row.value());
+    boolean stays =
+        changes.stream().anyMatch(it -> it.index.isReady() && (it.addsConflict || it.addsMisfit));
+    if (!stays) {
+      rows.write(Keys.concat(Keys.rowsOf(table), row.key()), row.old(), row.value(), null, changes);
+    }
+    if (index.hasSubstitutes()) {
+      substitute(
+          index, stays ? row : new IndexRequest.Replacement(row.key(), row.value(), row.value()));
+    }
+  }
+
+  /// Indexes a row as if it had been replaced; see [Substitutes]. The row must have its old value.
+  public void substitute(StoredIndex index, IndexRequest.Replacement row) {
+    RowValues before = Substitutes.indexed(rows, index, row.key(), row.old());
+    RowValues values = RowValues.of(index.spec(), row.key(), row.value());
+    boolean differs = !values.agreesWith(RowValues.of(index.spec(), row.key(), row.old()));
+    rows.apply(new IndexChange(index, rows, row.key(), before, values).marked(differs, false));
   }
 
   /// Replaces or deletes a row for an operator. A violation only becomes a problem of its index, so
@@ -100,7 +119,7 @@ public final class CallIndexes {
   }
 
   private boolean binds(StoredIndex index) {
-    return index.phase() instanceof StoredIndex.Ready || declared().find(index.spec()) != null;
+    return (index.isReady() && !index.hasSubstitutes()) || declared().find(index.spec()) != null;
   }
 
   /// Whether two forms of a row have the same entries in all indexes of its table.
@@ -122,17 +141,36 @@ public final class CallIndexes {
       IndexSpec spec = index.spec();
       if (spec.table().equals(table)
           && index.covers(key)
-          && (old == null || row == null || !spec.isSameIn(old, row))) {
-        changes.add(new IndexChange(index, rows, key, old, row));
+          && (old == null || row == null || index.hasSubstitutes() || !spec.isSameIn(old, row))) {
+        changes.add(change(index, key, old, row));
       }
     }
     return changes;
   }
 
-  /// A problem that is not the writer's fault is recorded in the index, which is then not ready.
+  private IndexChange change(
+      StoredIndex index, byte[] key, byte @Nullable [] old, byte @Nullable [] row) {
+    RowValues before = Substitutes.indexed(rows, index, key, old);
+    RowValues stored = RowValues.of(index.spec(), key, row);
+    if (!index.hasSubstitutes()) {
+      return new IndexChange(index, rows, key, before, stored);
+    }
+    boolean isPending = row != null && declared().find(index.spec()) == null;
+    // Most writes leave the substitute valid, and without it, lookups would miss the row meanwhile.
+    boolean keeps =
+        isPending
+            && !before.agreesWith(stored)
+            && old != null
+            && stored.agreesWith(RowValues.of(index.spec(), key, old));
+    return new IndexChange(index, rows, key, before, keeps ? before : stored)
+        .marked(keeps, isPending);
+  }
+
+  /// A problem that is not the writer's fault is only recorded in the index. That includes those of
+  /// a release whose values the index replaces with substitutes.
   private void requireValid(IndexChange change, byte[] key) {
     IndexSpec spec = change.index.spec();
-    String misfit = change.values.misfit();
+    String misfit = change.addsMisfit ? change.values.misfit() : null;
     if ((misfit == null && !change.addsConflict)
         || change.values.isForeign()
         || !binds(change.index)) {
@@ -165,6 +203,7 @@ public final class CallIndexes {
   ///
   /// @param key without the table's prefix
   public void build(StoredIndex index, byte[] key, byte[] row) {
-    rows.apply(new IndexChange(index, rows, key, null, row));
+    rows.apply(
+        new IndexChange(index, rows, key, RowValues.NONE, RowValues.of(index.spec(), key, row)));
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Compares a stored index with the rows of its table, at the revision of one query. It needs no
 /// classes of the application. Its sentences contain the keys of rows.
 public final class IndexAudit {
-  private static final int MAX_EXAMPLES = 10;
+  static final int MAX_EXAMPLES = 10;
   private static final int PAGE_ROWS = 4096;
   private static final int PAGE_BYTES = 1 << 20;
 
@@ -39,15 +39,14 @@ public final class IndexAudit {
     this.table = Keys.rowsOf(spec.table());
   }
 
-  /// Describes the first of the problems that keep the index from being
-  /// ready.
+  /// Describes the first of the rows that conflict or do not fit.
   public List<String> problems() {
     if (index.phase() instanceof StoredIndex.Dropping) {
       return List.of();
     }
     List<String> problems = new ArrayList<>();
     byte[] from = key(IndexKeys.CONFLICT, IndexKeys.NOTHING, IndexKeys.NOTHING);
-    byte[] end = Keys.endOf(IndexKeys.prefix(index.id()));
+    byte[] end = IndexKeys.of(index.id(), IndexKeys.SUBSTITUTE);
     for (Write next = rows.next(from, end, false, false);
         next != null && problems.size() < MAX_EXAMPLES;
         next = rows.next(Keys.after(next.key), end, false, false)) {
@@ -73,7 +72,7 @@ public final class IndexAudit {
   public Verified verify(byte[] position) {
     boolean ofRows = !Keys.isBefore(position, table);
     byte[] prefix = ofRows ? table : IndexKeys.prefix(index.id());
-    byte[] end = Keys.endOf(prefix);
+    byte[] end = ofRows ? Keys.endOf(table) : IndexKeys.of(index.id(), IndexKeys.SUBSTITUTE);
     List<String> examples = new ArrayList<>();
     long count = 0;
     long faults = 0;
@@ -96,7 +95,7 @@ public final class IndexAudit {
   }
 
   private boolean hasEntries(byte[] own, byte[] row) {
-    RowValues values = RowValues.of(spec, own, row);
+    RowValues values = Substitutes.indexed(rows, index, own, row);
     return values.misfit() == null
         ? values.tuples().stream().allMatch(tuple -> hasEntry(own, tuple))
         : rows.get(key(IndexKeys.MISFIT, IndexKeys.NOTHING, own)) != null;
@@ -113,7 +112,7 @@ public final class IndexAudit {
 
   private boolean hasRow(byte[] entry, byte[] own) {
     byte section = IndexKeys.sectionOf(entry);
-    if (section != IndexKeys.ENTRY && index.phase() instanceof StoredIndex.Ready) {
+    if (section != IndexKeys.ENTRY && index.isReady() && !index.is(StoredIndex.Flag.HAS_PROBLEMS)) {
       return false;
     }
     RowValues values = valuesOf(own);
@@ -125,7 +124,7 @@ public final class IndexAudit {
   private RowValues valuesOf(byte[] own) {
     byte[] row = rows.get(Keys.concat(table, own));
     bytes += row == null ? 0 : row.length;
-    return RowValues.of(spec, own, row);
+    return Substitutes.indexed(rows, index, own, row);
   }
 
   private byte @Nullable [] holderOf(byte[] tuple) {

@@ -17,19 +17,19 @@ final class IndexChange {
   final RowValues values;
   IndexSize growth = IndexSize.ZERO;
   boolean addsConflict;
+  final boolean addsMisfit;
 
   private final CallRows rows;
   private final byte[] key;
 
   /// @param key of the row, without the table's prefix
-  /// @param old the row as the index has it; null if it has none
-  IndexChange(
-      StoredIndex index, CallRows rows, byte[] key, byte @Nullable [] old, byte @Nullable [] row) {
+  /// @param before the values under which the index has the row
+  IndexChange(StoredIndex index, CallRows rows, byte[] key, RowValues before, RowValues values) {
     this.index = index;
     this.rows = rows;
     this.key = key;
-    this.values = RowValues.of(index.spec(), key, row);
-    RowValues before = RowValues.of(index.spec(), key, old);
+    this.values = values;
+    this.addsMisfit = before.misfit() == null && values.misfit() != null;
     for (byte[] tuple : before.tuples()) {
       if (!values.has(tuple)) {
         remove(tuple);
@@ -42,6 +42,20 @@ final class IndexChange {
     }
     if ((before.misfit() == null) != (values.misfit() == null)) {
       mark(IndexKeys.MISFIT, IndexKeys.NOTHING, values.misfit() != null);
+    }
+  }
+
+  /// Records whether the new values are a [substitute][Substitutes], and the row is pending.
+  IndexChange marked(boolean isSubstitute, boolean isPending) {
+    set(IndexKeys.SUBSTITUTE, isSubstitute ? Substitutes.encode(values) : null);
+    set(IndexKeys.PENDING, isPending ? IndexKeys.NOTHING : null);
+    return this;
+  }
+
+  private void set(byte section, byte @Nullable [] value) {
+    byte[] old = Substitutes.get(rows, index, section, key);
+    if (!Arrays.equals(old, value)) {
+      write(IndexKeys.of(index.id(), section, IndexKeys.NOTHING, key), old, value);
     }
   }
 
@@ -65,7 +79,9 @@ final class IndexChange {
       return;
     }
     byte[] entry = IndexKeys.of(index.id(), IndexKeys.ENTRY, tuple, IndexKeys.NOTHING);
-    if (index.phase() instanceof StoredIndex.Ready && rows.growthOf(index).problems() == 0) {
+    if (index.isReady()
+        && !index.is(StoredIndex.Flag.HAS_PROBLEMS)
+        && rows.growthOf(index).problems() == 0) {
       write(entry, key, null);
     } else if (Arrays.equals(rows.get(entry), key)) {
       write(entry, key, takeRival(tuple));

@@ -3,10 +3,14 @@ package dengine.tables.state;
 import dengine.tables.index.DeclaredIndex;
 import dengine.tables.index.DeclaredIndexes;
 import dengine.tables.index.IndexCatalog;
+import dengine.tables.index.IndexSpec;
 import dengine.tables.index.StoredIndex;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether the calls on one node may rely on an index that their release declares.
@@ -21,14 +25,29 @@ public final class IndexGate {
     }
   }
 
+  /// The rows that this release reads with other values than an index has.
+  ///
+  /// @param keys of the first few
+  public record Differences(long count, List<String> keys) {
+    public static final Differences NONE = new Differences(0, List.of());
+
+    /// Adds the rows with these keys.
+    public Differences plus(IndexSpec index, List<byte[]> added) {
+      Stream<String> more = added.stream().map(index::describeKey);
+      return new Differences(
+          count + added.size(),
+          Stream.concat(keys.stream(), more).limit(IndexAudit.MAX_EXAMPLES).toList());
+    }
+  }
+
   private record Decoded(byte @Nullable [] stored, IndexCatalog catalog) {}
 
   private final DeclaredIndexes declared;
 
-  /// The indexes whose rows this release has last been found to read as they are stored, each
-  /// as it was at that time.
-  private final Map<String, StoredIndex> agreeing = new ConcurrentHashMap<>();
+  /// The ids of the indexes that this node has accepted after a check of their rows, by name.
+  private final Map<String, Integer> accepted = new ConcurrentHashMap<>();
 
+  private final Map<String, Differences> differences = new ConcurrentHashMap<>();
   private final Map<String, Obstacle> explanations = new ConcurrentHashMap<>();
   private volatile Decoded last = new Decoded(null, IndexCatalog.decode(null));
 
@@ -51,34 +70,51 @@ public final class IndexGate {
     return known.catalog;
   }
 
-  /// Whether a lookup returns what a scan would.
+  /// Whether lookups may use an index.
   public boolean admits(DeclaredIndex index, StoredIndex stored) {
-    return stored.phase() instanceof StoredIndex.Ready && agrees(index, stored);
+    return stored.isReady() && agrees(index, stored);
   }
 
-  /// Whether this release reads the indexed values as they are stored.
+  /// Whether this node is done with comparing the index with the rows as it reads them. For a ready
+  /// index, only a node that may have entries to correct waits for that, once after its start.
   public boolean agrees(DeclaredIndex index, StoredIndex stored) {
-    if (isSettled(index, stored)) {
-      return true;
-    }
-    StoredIndex checked = agreeing.get(index.name());
-    return checked != null
-        && checked.id() == stored.id()
-        && (!stored.writer().hasForeignRows()
-            || (checked.writer().hasForeignRows() && !index.parts().rewritesRows()));
+    return (stored.isReady() && !stored.hasSubstitutes() && !index.parts().rewritesRows())
+        || isSettled(index, stored)
+        || accepted.getOrDefault(index.name(), 0) == stored.id();
   }
 
-  /// Whether that is certain, also for the rows that the leader will write.
+  /// Whether this release certainly reads all rows as they are indexed, also those to come.
   public static boolean isSettled(DeclaredIndex index, StoredIndex stored) {
-    return index.isPlain()
-        || (stored.writer().isChecked() && stored.writer().code() == index.code());
+    return !stored.hasSubstitutes()
+        && (index.isPlain()
+            || (stored.writer().isChecked() && stored.writer().code() == index.code()));
   }
 
-  /// Takes the result of a pass over the rows.
-  ///
-  /// @param stored the index when the pass began
-  public void checked(DeclaredIndex index, StoredIndex stored, boolean agrees) {
-    agreeing.compute(index.name(), (name, old) -> agrees ? stored : null);
+  /// Takes the verdict of a check.
+  public void accept(DeclaredIndex index, StoredIndex stored, boolean isAccepted) {
+    accepted.put(index.name(), isAccepted ? stored.id() : 0);
+  }
+
+  /// Takes what a check has found.
+  public void found(DeclaredIndex index, Differences rows) {
+    differences.put(index.name(), rows);
+  }
+
+  /// As of the last check.
+  public Differences differencesIn(DeclaredIndex index) {
+    return differences.getOrDefault(index.name(), Differences.NONE);
+  }
+
+  /// Describes the first rows that conflict, do not fit, or are read with other values.
+  public List<String> faultsOf(CallRows rows, StoredIndex stored) {
+    List<String> faults = new ArrayList<>(new IndexAudit(rows, stored).problems());
+    DeclaredIndex index = declared.find(stored.spec());
+    if (index != null) {
+      for (String key : differencesIn(index).keys()) {
+        faults.add("the row " + key + " is read with other values than the index has");
+      }
+    }
+    return faults;
   }
 
   /// Sets what a call is told if it is not admitted; null if nothing is known against the index.

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// | any other [#ENTRY] | values, the row's key | empty |
 /// | [#CONFLICT] | values, the row's key | empty |
 /// | [#MISFIT] | the row's key | empty |
+/// | [#SUBSTITUTE] | the row's key | see [Substitutes] |
+/// | [#PENDING] | the row's key | empty |
 public final class IndexKeys {
   static final byte ENTRY = 0;
 
@@ -22,6 +24,12 @@ public final class IndexKeys {
 
   /// A row that cannot be indexed.
   static final byte MISFIT = 2;
+
+  /// The values under which a row is indexed, if those are not its stored ones.
+  static final byte SUBSTITUTE = 3;
+
+  /// A row that has been written, and may need another substitute.
+  static final byte PENDING = 4;
 
   static final byte[] NOTHING = {};
 
@@ -42,6 +50,18 @@ public final class IndexKeys {
         .put(values)
         .put(rowKey)
         .array();
+  }
+
+  /// The prefix of a section.
+  static byte[] of(int id, byte section) {
+    return of(id, section, NOTHING, NOTHING);
+  }
+
+  /// The same position, so many sections later.
+  static byte[] shifted(byte[] key, int sections) {
+    byte[] moved = key.clone();
+    moved[PREFIX_BYTES - 1] = (byte) (sectionOf(key) + sections);
+    return moved;
   }
 
   static byte sectionOf(byte[] key) {
@@ -66,7 +86,8 @@ public final class IndexKeys {
   public static IndexSize growth(byte[] key, byte @Nullable [] old, byte @Nullable [] value) {
     int added = (value == null ? 0 : 1) - (old == null ? 0 : 1);
     boolean isEntry = sectionOf(key) == ENTRY;
+    boolean isProblem = sectionOf(key) == CONFLICT || sectionOf(key) == MISFIT;
     return new IndexSize(
-        isEntry ? added : 0, CallRows.growth(key, old, value), isEntry ? 0 : added);
+        isEntry ? added : 0, CallRows.growth(key, old, value), isProblem ? added : 0);
   }
 }

@@ -46,11 +46,38 @@ final class IndexSource implements RangeSource {
 
   @Override
   public long size() {
-    return rows.sizeOf(index).entries();
+    long size = rows.sizeOf(index).entries();
+    byte[] end = Keys.endOf(root());
+    for (Write rival = nextRival(root(), end, false);
+        rival != null;
+        rival = nextRival(Keys.after(rival.key), end, false)) {
+      size++;
+    }
+    return size;
   }
 
   @Override
   public @Nullable Write next(byte[] from, byte[] to, boolean descending, boolean starts) {
+    Write entry = nextEntry(from, to, descending, starts);
+    Write rival = nextRival(from, to, descending);
+    return rival == null || (entry != null && Keys.isBefore(entry.key, rival.key) != descending)
+        ? entry
+        : rival;
+  }
+
+  /// The next row whose unique values another row has too, as if it had an ordinary entry.
+  private @Nullable Write nextRival(byte[] from, byte[] to, boolean descending) {
+    if (!index.is(StoredIndex.Flag.HAS_PROBLEMS)) {
+      return null;
+    }
+    int sections = IndexKeys.CONFLICT - IndexKeys.ENTRY;
+    Write rival =
+        rows.next(
+            IndexKeys.shifted(from, sections), IndexKeys.shifted(to, sections), descending, false);
+    return rival == null ? null : new Write(IndexKeys.shifted(rival.key, -sections), rival.value);
+  }
+
+  private @Nullable Write nextEntry(byte[] from, byte[] to, boolean descending, boolean starts) {
     if (!isSingle) {
       return rows.next(from, to, descending, starts);
     }

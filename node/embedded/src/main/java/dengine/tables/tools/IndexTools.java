@@ -36,6 +36,7 @@ public final class IndexTools {
   /// @param name as in this release, if it declares the index
   /// @param table as in this release, if it has the table
   /// @param stored null if its build has not begun
+  /// @param size the problems of a ready index include the rows that this release reads differently
   /// @param obstacle why this release cannot use the index that it declares; otherwise empty
   public record Status(
       String name,
@@ -83,11 +84,15 @@ public final class IndexTools {
       TableBrowser tables, @Nullable IndexGate gate, IndexSpec spec, @Nullable StoredIndex stored) {
     CallRows rows = CallRows.ofQuery(tables.reader());
     DeclaredIndex declared = gate == null ? null : gate.declared().find(spec);
+    long differing =
+        gate == null || declared == null || stored == null || !stored.isReady()
+            ? 0
+            : gate.differencesIn(declared).count();
     return new Status(
         nameOf(spec, gate),
         tables.nameOf(spec.table()),
         stored,
-        stored == null ? IndexSize.ZERO : rows.sizeOf(stored),
+        stored == null ? IndexSize.ZERO : rows.sizeOf(stored).plus(new IndexSize(0, 0, differing)),
         rows.size(Keys.sizeOf(spec.table())),
         declared != null,
         gate == null || declared == null || (stored != null && gate.admits(declared, stored))
@@ -108,9 +113,16 @@ public final class IndexTools {
     }
   }
 
-  /// Reads [IndexAudit#problems], as a linearizable query.
+  /// Reads [IndexGate#faultsOf], as a linearizable query.
   public CompletableFuture<List<String>> problems(String table, int id, Duration deadline) {
-    return service.readCurrent(rows -> audit(rows, find(rows, table, id)).problems(), deadline);
+    return service.readCurrent(
+        rows -> {
+          StoredIndex index = find(rows, table, id);
+          return gate == null
+              ? audit(rows, index).problems()
+              : gate.faultsOf(CallRows.ofQuery(rows.reader()), index);
+        },
+        deadline);
   }
 
   /// Runs one page of [IndexAudit#verify], as a linearizable query.

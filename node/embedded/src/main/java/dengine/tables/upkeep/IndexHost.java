@@ -9,8 +9,14 @@ import java.util.function.Function;
 
 /// What an [IndexKeeper] needs from its node. A unit test implements it without one.
 public interface IndexHost {
-  /// Whether the cluster version permits indexes.
-  boolean supportsIndexes();
+  /// The state machine's part of the cluster version.
+  int version();
+
+  /// Whether a majority runs this node's release, or an operator has made this node the leader.
+  boolean runsPrevailingRelease();
+
+  /// Whether the releases of most members are known, and all with this service declare an index.
+  boolean isDeclaredByAll(IndexSpec index);
 
   /// Whether this node should drop an index now, because no running member declares it.
   boolean isUnused(IndexSpec index);

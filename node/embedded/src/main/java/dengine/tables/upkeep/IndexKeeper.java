@@ -6,6 +6,7 @@ import dengine.tables.index.StoredIndex;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexGate;
 import dengine.tables.state.RowReader;
+import dengine.tables.upkeep.IndexProgress.State;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -18,15 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// Has the leader build the indexes that this node's release declares, and drop those that it no
 /// longer needs. One thread runs the rounds, and any may read the [#obstacles].
 public final class IndexKeeper {
-  /// What a node lacks to run its handlers, from the least to the most.
-  public enum Need {
-    /// Nothing that another leader would help with.
-    NOTHING,
-    /// It must lead, so that it can rewrite rows.
-    LEADERSHIP,
-    /// An index is unfinished, so a release that does not use it should lead.
-    INDEX
-  }
+  private static final Comparator<State> URGENCY =
+      Comparator.<State, Boolean>comparing(it -> it.obstacle() == null || it.obstacle().passes())
+          .thenComparing(it -> !it.needsStandIn());
 
   private final IndexGate gate;
   private final IndexHost host;
@@ -34,7 +29,7 @@ public final class IndexKeeper {
   private CompletableFuture<?> drop = CompletableFuture.completedFuture(null);
   private boolean hasBeenReady;
   private boolean holdsBack;
-  private volatile List<IndexGate.Obstacle> obstacles;
+  private volatile List<State> states;
 
   /// An index that is younger than this process belongs to a later release.
   private @Nullable IndexCatalog atStart;
@@ -46,28 +41,31 @@ public final class IndexKeeper {
         gate.declared().all().stream()
             .map(it -> new IndexProgress(service, it, gate, host))
             .toList();
-    this.obstacles = gate.declared().all().stream().map(gate::obstacleTo).toList();
-    this.holdsBack = !obstacles.isEmpty();
+    this.states =
+        gate.declared().all().stream()
+            .map(it -> new State(gate.obstacleTo(it), true, null, List.of()))
+            .toList();
+    this.holdsBack = !states.isEmpty();
   }
 
   /// Takes the next step for each index. The node must have caught up.
   public void round(RowReader stored, long now) {
     CallRows rows = CallRows.ofQuery(stored);
     IndexCatalog catalog = gate.catalog(rows);
-    List<IndexGate.Obstacle> found = new ArrayList<>();
     // Otherwise a rollout that fails would leave the running release with new constraints.
     boolean mayPublish = indexes.stream().allMatch(index -> index.isSound(rows, catalog));
-    for (IndexProgress index : byUrgency().toList()) {
-      index.advance(rows, catalog, mayPublish, now).ifPresent(found::add);
+    List<State> found = new ArrayList<>();
+    for (IndexProgress index : indexes) {
+      found.add(index.advance(rows, catalog, mayPublish, now));
     }
-    obstacles = found.stream().sorted(Comparator.comparing(IndexGate.Obstacle::passes)).toList();
-    hasBeenReady |= found.isEmpty();
+    states = found.stream().sorted(URGENCY).toList();
+    boolean isUsable = obstacles().isEmpty();
+    hasBeenReady |= isUsable;
     holdsBack =
-        !found.isEmpty()
+        !isUsable
             && !leaderLacksService()
             && (!hasBeenReady
-                || (need() != Need.NOTHING
-                    && catalog.indexes().stream().anyMatch(this::hasOtherWriter)));
+                || (needsStandIn() && catalog.indexes().stream().anyMatch(this::hasOtherWriter)));
     IndexCatalog droppable = Objects.requireNonNullElse(atStart, catalog);
     atStart = droppable;
     for (StoredIndex index : catalog.indexes()) {
@@ -94,12 +92,12 @@ public final class IndexKeeper {
 
   /// Why declared indexes cannot be used, as of the last round.
   public List<IndexGate.Obstacle> obstacles() {
-    return obstacles;
+    return states.stream().flatMap(it -> Stream.ofNullable(it.obstacle())).toList();
   }
 
   /// The first obstacle with the keys of the rows that cause it, for the application itself.
   public Optional<String> explanation() {
-    return byUrgency().flatMap(index -> index.explanation().stream()).findFirst();
+    return states.stream().filter(it -> it.obstacle() != null).map(State::explanation).findFirst();
   }
 
   /// Whether the leader has rejected a request because it does not run the service.
@@ -107,12 +105,13 @@ public final class IndexKeeper {
     return indexes.stream().anyMatch(IndexProgress::leaderLacksService);
   }
 
-  /// As of the last round.
-  public Need need() {
-    return byUrgency().findFirst().map(IndexProgress::need).orElse(Need.NOTHING);
+  /// Whether an index is unfinished, so that a release which does not use it should lead.
+  public boolean needsStandIn() {
+    return states.stream().anyMatch(State::needsStandIn);
   }
 
-  private Stream<IndexProgress> byUrgency() {
-    return indexes.stream().sorted(Comparator.comparing(IndexProgress::need).reversed());
+  /// What is wrong with some rows of the usable indexes. It has no keys, so anyone may read it.
+  public List<String> warnings() {
+    return states.stream().flatMap(it -> Stream.ofNullable(it.warning())).toList();
   }
 }

@@ -2,19 +2,18 @@ package dengine.tables.upkeep;
 
 import dengine.api.InvalidRequestException;
 import dengine.api.log.SafeLogger;
+import dengine.kv.rows.RowSpace;
 import dengine.machine.service.Outcome;
 import dengine.tables.index.DeclaredIndex;
 import dengine.tables.index.IndexCatalog;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.index.StoredIndex;
 import dengine.tables.state.CallRows;
-import dengine.tables.state.IndexAudit;
 import dengine.tables.state.IndexGate;
 import dengine.tables.state.Keys;
-import dengine.tables.state.ReadCheck;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -22,291 +21,272 @@ import org.jspecify.annotations.Nullable;
 /// Takes one declared index from its first request to being ready on this node. Owned by the thread
 /// of its [IndexKeeper].
 ///
-/// Unless the row's classes are plain, that includes a [ReadCheck] of all rows. The check is
-/// repeated for as long as the leader writes rows with other classes.
+/// The replicated index goes from building to built, and to ready. This node requests the build,
+/// runs a [RowComparison] unless the row's classes are plain, and then publishes the index. It has
+/// at most one step in flight, and derives the next from the catalog, so any step may be lost or
+/// repeated, and several nodes may take the same one.
+///
+/// 1. A new index is published only if no row conflicts, and lookups would miss none.
+/// 2. A ready index stays usable. Rows that differ or conflict only cause a warning.
+/// 3. No step asks for the leadership, or changes a row before this release has taken over.
+///
+/// For example, a constructor starts to lowercase addresses, and `Ada@` and `ada@` are two rows. A
+/// new unique index fails, and names both. A ready one keeps finding `Ada@` as it is stored.
 final class IndexProgress {
   private static final System.Logger LOG = SafeLogger.of(IndexKeeper.class.getName());
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /// A declined rewrite is not tried again sooner under another leader, because leadership moves.
-  private static final long REFUSAL_NANOS = TimeUnit.SECONDS.toNanos(30);
-
-  /// Between two checks, the node waits so many times as long as the last one has taken.
-  private static final int PAUSE_FACTOR = 10;
-
-  /// A check in progress.
+  /// How the index is doing on this node.
   ///
-  /// @param index as it was when the check began
-  /// @param next the key of the next page; null if only the result is left
-  private record Pass(StoredIndex index, long startedAt, byte @Nullable [] next) {}
+  /// @param obstacle why it cannot be used; null if it can
+  /// @param needsStandIn whether a release that does not use the index should lead
+  /// @param warning what is wrong with some rows of a usable index; null if nothing is
+  /// @param rows names the first rows that cause the obstacle or the warning
+  record State(
+      IndexGate.@Nullable Obstacle obstacle,
+      boolean needsStandIn,
+      @Nullable String warning,
+      List<String> rows) {
+    static final State USABLE = new State(null, false, null, List.of());
+
+    String message() {
+      return obstacle == null ? Objects.requireNonNullElse(warning, "") : obstacle.message();
+    }
+
+    String explanation() {
+      return message() + (rows.isEmpty() ? "" : ": " + String.join("; ", rows));
+    }
+  }
 
   private final String service;
   private final DeclaredIndex index;
   private final IndexGate gate;
   private final IndexHost host;
+  private final RowComparison comparison;
 
   private @Nullable CompletableFuture<Outcome> pending;
-  private @Nullable Pass pass;
   private long notBefore = Long.MIN_VALUE;
-  private long nextCheck = Long.MIN_VALUE;
 
-  /// The index as it was when the last check began.
-  private @Nullable StoredIndex lastChecked;
-
-  /// The key of a row that has failed the last check.
-  private @Nullable String differingRow;
-
-  /// Why the last request has been declined.
+  /// Why the last step has been declined, or has failed.
   private @Nullable String refusal;
 
-  /// A rebuild then adds no constraint, and need not wait for the other indexes.
+  /// A rebuild then adds no constraint, and waits neither for other indexes nor for differing rows.
   private boolean hasBeenUsable;
 
   private boolean leaderLacksService;
-  private IndexKeeper.Need need = IndexKeeper.Need.INDEX;
-
-  /// Whether the index has problems that no rewrite will solve.
-  private boolean hasFailed;
-
   private String logged = "";
-  private volatile @Nullable String explanation;
 
   IndexProgress(String service, DeclaredIndex index, IndexGate gate, IndexHost host) {
     this.service = service;
     this.index = index;
     this.gate = gate;
     this.host = host;
+    this.comparison = new RowComparison(index, gate, host);
   }
 
-  /// Starts the next step if one is due, and returns why the index cannot be used.
+  /// Starts the next step if one is due.
   ///
   /// @param mayPublish whether all indexes of the release are [sound][#isSound]
-  Optional<IndexGate.Obstacle> advance(
-      CallRows rows, IndexCatalog catalog, boolean mayPublish, long now) {
+  State advance(CallRows rows, IndexCatalog catalog, boolean mayPublish, long now) {
     StoredIndex stored = catalog.find(index.spec());
     CompletableFuture<Outcome> last = pending;
     if (last != null && last.isDone()) {
       pending = null;
       finish(last, now);
       host.wake(); // these rows may not have its effect yet
-    } else if (last == null && now >= notBefore && host.supportsIndexes()) {
-      begin(stored, mayPublish || (hasBeenUsable && isSound(rows, catalog)), now);
+    } else if (last == null && now >= notBefore && isSupported()) {
+      pending = begin(stored, mayPublish || (hasBeenUsable && isSound(rows, catalog)), now);
+      if (pending != null) {
+        var unused = pending.whenComplete((outcome, failure) -> host.wake());
+      }
     }
-    if (stored != null && stored.phase() instanceof StoredIndex.Building) {
-      refusal = null; // another node's request has succeeded
-      leaderLacksService = false;
+    if (stored != null) {
+      judge(stored);
     }
-    need = IndexKeeper.Need.NOTHING;
-    IndexGate.Obstacle obstacle =
-        stored != null && gate.admits(index, stored) ? null : obstacle(rows, stored);
-    hasBeenUsable |= obstacle == null;
-    leaderLacksService &= obstacle != null;
-    gate.explain(index, obstacle);
-    report(rows, stored, obstacle);
-    return Optional.ofNullable(obstacle);
+    State state =
+        stored != null && gate.admits(index, stored)
+            ? usable(rows, stored)
+            : unusable(rows, stored);
+    hasBeenUsable |= state.obstacle == null;
+    leaderLacksService &= state.obstacle != null;
+    gate.explain(index, state.obstacle);
+    log(state);
+    return state;
   }
 
-  /// Whether the index lacks nothing but its publication, if that.
+  private boolean isSupported() {
+    return host.version() >= index.spec().requiredVersion();
+  }
+
+  /// Tells the gate whether the comparison still holds the index back.
+  private void judge(StoredIndex stored) {
+    if (stored.phase() instanceof StoredIndex.Building) {
+      refusal = null; // another node's request has succeeded
+      leaderLacksService = false;
+    } else if (IndexGate.isSettled(index, stored)) {
+      gate.found(index, IndexGate.Differences.NONE);
+      gate.accept(index, stored, true);
+    } else if (comparison.hasCompared(stored)) {
+      gate.accept(
+          index,
+          stored,
+          stored.isReady() || hasBeenUsable || gate.differencesIn(index).count() == 0);
+    } else if (stored.isReady() && (refusal != null || gate.agrees(index, stored))) {
+      gate.accept(index, stored, true);
+    }
+  }
+
+  /// Whether the index lacks nothing but its publication, if that. Release 0.6.0 demoted a ready
+  /// index for a conflict. If every member needs such an index, it is better off with the conflict.
   boolean isSound(CallRows rows, IndexCatalog catalog) {
     StoredIndex stored = catalog.find(index.spec());
     return stored != null
         && stored.isComplete()
         && gate.agrees(index, stored)
-        && (stored.phase() instanceof StoredIndex.Ready || rows.sizeOf(stored).problems() == 0);
+        && (stored.isReady()
+            || rows.sizeOf(stored).problems() == 0
+            || (stored.is(StoredIndex.Flag.INHERITED) && host.isDeclaredByAll(index.spec())));
   }
 
-  private void begin(@Nullable StoredIndex stored, boolean mayPublish, long now) {
+  private @Nullable CompletableFuture<Outcome> begin(
+      @Nullable StoredIndex stored, boolean mayPublish, long now) {
     if (stored == null || stored.phase() instanceof StoredIndex.OutOfSpace) {
-      await(host.submit(new IndexRequest.Build(index.spec())));
-    } else if (stored.phase() instanceof StoredIndex.Built && mayPublish) {
-      await(host.submit(new IndexRequest.Publish(stored.id())));
-    } else if (IndexGate.isSettled(index, stored)) {
-      gate.checked(index, stored, true);
-      differingRow = null;
+      return host.submit(new IndexRequest.Build(index.spec()));
+    }
+    if (stored.phase() instanceof StoredIndex.Built && mayPublish) {
+      // A leader of release 0.6.0 may ignore it.
+      notBefore = stored.is(StoredIndex.Flag.INHERITED) ? now + PAUSE_NANOS : notBefore;
+      return host.submit(new IndexRequest.Publish(stored.id()));
+    }
+    if (IndexGate.isSettled(index, stored) || !stored.isComplete()) {
       refusal = null;
-      pass = null;
-    } else if (stored.isComplete()) {
-      check(stored, now);
+      return null;
     }
-  }
-
-  private void check(StoredIndex stored, long now) {
-    Pass current = pass;
-    if (current == null || !hasSameWriter(current.index, stored)) {
-      if (now < nextCheck && lastChecked != null && hasSameWriter(lastChecked, stored)) {
-        return;
-      }
-      current = new Pass(stored, now, new byte[0]);
-      pass = current;
-      lastChecked = stored;
-    }
-    byte[] from = current.next;
-    if (from != null) {
-      await(
-          host.query(
-              rows -> new Outcome.Value(ReadCheck.of(rows, index, from, mayRewrite(stored)))));
-      return;
-    }
-    endCheck(current, null, now);
-    if (stored.writer().code() == index.code()) {
-      await(host.submit(new IndexRequest.Confirm(stored.id(), stored.writer().since())));
-    }
-  }
-
-  /// A leader with other classes might be unable to read the new rows.
-  private boolean mayRewrite(StoredIndex stored) {
-    return index.parts().rewritesRows() && stored.writer().code() == index.code();
-  }
-
-  private static boolean hasSameWriter(StoredIndex one, StoredIndex other) {
-    return one.id() == other.id() && one.writer().equals(other.writer());
-  }
-
-  private void endCheck(Pass ended, @Nullable String differing, long now) {
-    pass = null;
-    differingRow = differing;
-    refusal = now - REFUSAL_NANOS >= notBefore ? null : refusal;
-    nextCheck = now + Math.max(PAUSE_NANOS, PAUSE_FACTOR * (now - ended.startedAt));
-    gate.checked(index, ended.index, differing == null);
-    host.wake();
-  }
-
-  private void await(CompletableFuture<Outcome> step) {
-    pending = step;
-    var unused = step.whenComplete((outcome, failure) -> host.wake());
+    return comparison.begin(stored, now);
   }
 
   private void finish(CompletableFuture<Outcome> step, long now) {
     Throwable failure = step.isCompletedExceptionally() ? step.exceptionNow() : null;
     Outcome outcome = failure == null ? step.resultNow() : null;
     leaderLacksService = failure instanceof InvalidRequestException;
-    if (outcome instanceof Outcome.Value(ReadCheck page)) {
-      checked(Objects.requireNonNull(pass), page, now);
-    } else if (outcome instanceof Outcome.Encoded) {
-      refusal = null;
-    } else {
+    refusal =
+        switch (outcome) {
+          case Outcome.Rejected rejected -> rejected.message();
+          case Outcome.Failed failed -> failed.message();
+          case null, default -> null;
+        };
+    if (outcome instanceof Outcome.Value(RowComparison.Page page)) {
+      comparison.finish(page, now);
+    } else if (!(outcome instanceof Outcome.Encoded)) {
       LOG.log(System.Logger.Level.DEBUG, () -> "event=index-step-repeated " + fields(), failure);
-      refusal =
-          switch (outcome) {
-            case Outcome.Rejected rejected -> rejected.message();
-            case Outcome.Failed failed -> failed.message();
-            case null, default -> null;
-          };
-      pass = null; // the rows of its last page may not have been rewritten
-      nextCheck = now;
       notBefore = now + PAUSE_NANOS;
     }
   }
 
-  private void checked(Pass current, ReadCheck page, long now) {
-    pass = new Pass(current.index, current.startedAt, page.next());
-    StoredIndex.Writer writer = current.index.writer();
-    if (page.differing().isEmpty()) {
-      return;
+  private State usable(CallRows rows, StoredIndex stored) {
+    List<String> faults = new ArrayList<>();
+    if (stored.is(StoredIndex.Flag.HAS_PROBLEMS)) {
+      faults.add(
+          "rows conflict or do not fit (%d in all)".formatted(rows.sizeOf(stored).problems()));
     }
-    if (mayRewrite(current.index)) {
-      gate.checked(index, current.index, false);
-      differingRow = null;
-      await(
-          host.submit(
-              new IndexRequest.Rewrite(current.index.id(), writer.since(), page.differing())));
-    } else {
-      endCheck(current, index.spec().describeKey(page.differing().getFirst().key()), now);
-    }
-  }
-
-  private IndexGate.Obstacle obstacle(CallRows rows, @Nullable StoredIndex stored) {
-    need = IndexKeeper.Need.INDEX;
-    if (!host.supportsIndexes()) {
-      // It passes, because the leader may be about to raise the version.
-      return passing(
-          "needs cluster version 3.7; first upgrade the library on all nodes in a release without"
-              + " indexes, and run `dengine upgrade` if the upgrade is held back");
+    long differing = gate.differencesIn(index).count();
+    if (differing > 0) {
+      faults.add(
+          "this release reads rows with other values than lookups find them by (%d in all); %s"
+              .formatted(differing, remedy()));
     }
     if (refusal != null) {
-      return lasting("cannot be built: " + refusal);
+      faults.add("its rows cannot be checked: " + refusal);
     }
-    if (hasBeenUsable && (stored == null || !stored.isComplete())) {
-      need = IndexKeeper.Need.NOTHING; // a release without it would accept duplicates meanwhile
+    if (faults.isEmpty()) {
+      return State.USABLE;
     }
+    String warning =
+        "the index %s works, but %s; `dengine service verify %s` names the rows"
+            .formatted(index.name(), String.join(", and ", faults), service);
+    return new State(null, false, warning, gate.faultsOf(rows, stored));
+  }
+
+  private State unusable(CallRows rows, @Nullable StoredIndex stored) {
+    if (!isSupported()) {
+      // It passes, because the leader may be about to raise the version.
+      return passing(
+          true,
+          ("needs cluster version 3.%d; first upgrade the library on all nodes in a release"
+                  + " without this index, and run `dengine upgrade` if the upgrade is held back")
+              .formatted(index.spec().requiredVersion()));
+    }
+    if (refusal != null) {
+      return lasting("cannot be built: " + refusal, List.of());
+    }
+    // During a rebuild, a release without the index would accept duplicates.
+    boolean isNew = !hasBeenUsable;
     if (stored != null && stored.phase() instanceof StoredIndex.Building building) {
       long all = Math.max(building.rows(), rows.size(Keys.sizeOf(index.spec().table())));
-      return passing("is being built, and has %d of %d rows".formatted(building.rows(), all));
+      return passing(
+          isNew, "is being built, and has %d of %d rows".formatted(building.rows(), all));
     }
     if (stored == null || !stored.isComplete()) {
-      return passing("is waiting for its build");
+      return passing(isNew, "is waiting for its build");
+    }
+    if (!gate.agrees(index, stored)) {
+      return comparison.hasCompared(stored)
+          ? lasting(
+              "would miss rows, because a constructor, a default or a conversion changes their"
+                  + " indexed values when they are read; "
+                  + remedy(),
+              List.of("the first such row is " + gate.differencesIn(index).keys().getFirst()))
+          : passing(isNew, "is being compared with the rows as this release reads them");
     }
     long problems = rows.sizeOf(stored).problems();
-    hasFailed = problems > 0 && (hasFailed || gate.agrees(index, stored));
-    if (!hasFailed && !gate.agrees(index, stored)) {
-      return disagreement(stored.writer());
-    }
-    need = hasFailed ? need : IndexKeeper.Need.NOTHING;
     return problems == 0
-        ? passing("is built, and becomes ready once all indexes of the service are")
+        ? passing(false, "is built, and becomes ready once all indexes of the service are")
         : lasting(
             ("has failed, because rows conflict or do not fit (%d in all); change or remove the"
                     + " rows that the node's log and `dengine service indexes %s` name")
-                .formatted(problems, service));
+                .formatted(problems, service),
+            gate.faultsOf(rows, stored));
   }
 
-  private IndexGate.Obstacle disagreement(StoredIndex.Writer writer) {
-    boolean rewrites = index.parts().rewritesRows();
-    boolean needsToLead =
-        rewrites
-            && writer.code() != index.code()
-            && (differingRow != null || writer.hasForeignRows());
-    if (rewrites && writer.code() == index.code()) {
-      need = IndexKeeper.Need.NOTHING;
+  /// What to do about the rows that are read with other values.
+  private String remedy() {
+    if (!index.parts().rewritesRows()) {
+      return "to store them as they are read, declare the index with rewritingRows()";
     }
-    if (needsToLead) {
-      need = IndexKeeper.Need.LEADERSHIP;
-      return passing(
-          "needs rows to be rewritten, which only a leader with the same row classes permits;"
-              + " if leadership does not move to this node, run `dengine transfer`");
+    if (host.version() < RowSpace.ID_VERSION && !hasBeenUsable) {
+      return "first upgrade the library on all nodes and let the cluster version rise to 3.8, or"
+          + " run `dengine transfer` to this node, so that it rewrites them while calls wait";
     }
-    return differingRow == null || rewrites
-        ? passing("is being compared with the rows as this release reads them")
-        : lasting(
-            "would miss rows, because a constructor, a default or a conversion changes their"
-                + " indexed values when they are read; to store them as they are read, declare"
-                + " the index with rewritingRows()");
+    return "they are rewritten once this release leads and a majority runs it, except for those"
+        + " that would violate an index, which you have to change"
+        + comparison.refusal().map(why -> " (for now, " + why + ")").orElse("");
   }
 
-  private IndexGate.Obstacle passing(String predicate) {
-    return IndexGate.Obstacle.of(index, predicate, true);
+  private State passing(boolean needsStandIn, String predicate) {
+    return new State(IndexGate.Obstacle.of(index, predicate, true), needsStandIn, null, List.of());
   }
 
-  private IndexGate.Obstacle lasting(String predicate) {
-    return IndexGate.Obstacle.of(index, predicate, false);
+  private State lasting(String predicate, List<String> rows) {
+    return new State(IndexGate.Obstacle.of(index, predicate, false), true, null, rows);
   }
 
-  /// Logs each kind of obstacle once, however its numbers change.
-  private void report(
-      CallRows rows, @Nullable StoredIndex stored, IndexGate.@Nullable Obstacle obstacle) {
-    List<String> causes = List.of();
-    if (obstacle != null && !obstacle.passes() && stored != null && stored.isComplete()) {
-      causes =
-          differingRow == null
-              ? new IndexAudit(rows, stored).problems()
-              : List.of("the first such row is " + differingRow);
-    }
-    explanation =
-        obstacle == null
-            ? null
-            : obstacle.message() + (causes.isEmpty() ? "" : ": " + String.join("; ", causes));
-    String kind = obstacle == null ? "" : obstacle.message().replaceAll("\\d", "");
+  /// Logs each kind of state once, however its numbers change.
+  private void log(State state) {
+    String kind = state.message().replaceAll("\\d", "");
     if (kind.equals(logged)) {
       return;
     }
     logged = kind;
-    if (obstacle == null) {
+    String detail = "%s detail=\"%s\"".formatted(fields(), state.explanation());
+    if (state.obstacle == null) {
       LOG.log(System.Logger.Level.INFO, "event=index-ready " + fields());
+    } else if (state.obstacle.passes()) {
+      LOG.log(System.Logger.Level.INFO, "event=index-pending " + detail);
     } else {
-      LOG.log(
-          obstacle.passes() ? System.Logger.Level.INFO : System.Logger.Level.WARNING,
-          "event=index-%s %s detail=\"%s\""
-              .formatted(obstacle.passes() ? "pending" : "failed", fields(), explanation));
+      LOG.log(System.Logger.Level.WARNING, "event=index-failed " + detail);
+    }
+    if (state.warning != null) {
+      LOG.log(System.Logger.Level.WARNING, "event=index-warning " + detail);
     }
   }
 
@@ -314,15 +294,7 @@ final class IndexProgress {
     return "service=" + service + " index=" + index.name();
   }
 
-  Optional<String> explanation() {
-    return Optional.ofNullable(explanation);
-  }
-
   boolean leaderLacksService() {
     return leaderLacksService;
-  }
-
-  IndexKeeper.Need need() {
-    return need;
   }
 }

@@ -85,6 +85,7 @@ public final class IndexFormats {
   /// Returns the catalog, the counters, a node's request, a page's cursor, a key with every kind of
   /// date and time, and a row as its indexes read it.
   public static List<Format> formats() {
+    byte[] substitute = Substitutes.encode(RowValues.of(INDEXES.get(1).spec(), KEY, ROW));
     byte[] counters = new IndexSize(1, 2, 3).encode();
     return List.of(
         new Format('c', catalogs(), IndexFormats::catalog)
@@ -92,6 +93,9 @@ public final class IndexFormats {
             .allocates(512 << 10, 500),
         new Format('n', List.of(counters), it -> IndexSize.decode(it).entries() > 0)
             .declares(UncheckedIOException.class),
+        new Format('+', List.of(substitute), it -> Substitutes.decode(it).misfit() == null)
+            .declares(UncheckedIOException.class)
+            .allocates(512 << 10, 500),
         new Format('q', requests(), IndexFormats::request)
             .declares(IOException.class)
             .allocates(512 << 10, 500),
@@ -150,6 +154,7 @@ public final class IndexFormats {
             new IndexRequest.Publish(1),
             new IndexRequest.Confirm(1, 2),
             new IndexRequest.Rewrite(1, 2, List.of(row)),
+            new IndexRequest.Substitute(1, 2, List.of(row)),
             new IndexRequest.Drop(1))
         .map(request -> new Payload.OfIndex(request).encode())
         .toList();

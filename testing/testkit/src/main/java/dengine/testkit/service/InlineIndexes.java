@@ -41,7 +41,7 @@ final class InlineIndexes implements IndexHost {
   void prepare(Function<Payload, Reply> previous) {
     leader = previous;
     settle();
-    if (keeper.need() == IndexKeeper.Need.INDEX) {
+    if (keeper.needsStandIn()) {
       requireReady();
     }
   }
@@ -72,8 +72,18 @@ final class InlineIndexes implements IndexHost {
   }
 
   @Override
-  public boolean supportsIndexes() {
-    return true;
+  public int version() {
+    return Integer.MAX_VALUE;
+  }
+
+  @Override
+  public boolean runsPrevailingRelease() {
+    return isOnlyRelease;
+  }
+
+  @Override
+  public boolean isDeclaredByAll(IndexSpec index) {
+    return isOnlyRelease;
   }
 
   @Override

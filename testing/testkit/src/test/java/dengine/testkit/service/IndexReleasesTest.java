@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dengine.machine.Table;
 import dengine.machine.TableIndex;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -90,14 +91,14 @@ final class IndexReleasesTest {
 
   @Test
   void aChangedConversionIsCheckedAgain() {
-    var index = TableIndex.on("names", "value");
+    var index = TableIndex.on("names", "value").rewritingRows();
     var first = Scripted.start(Names.class, index);
     first.run(it -> it.names.put(1L, " ada"));
     var release = Scripted.release(Names.class, index);
     var second = first.deploy(release.converted("names", String.class, Function.identity()));
 
-    assertThatThrownBy(() -> second.deploy(release.converted("names", String.class, String::trim)))
-        .hasMessageContaining("would miss rows");
+    var third = second.deploy(release.converted("names", String.class, String::trim));
+    assertThat(third.keys(it -> it.names.by(index, "ada"))).containsExactly(1L);
   }
 
   @Test
@@ -134,8 +135,13 @@ final class IndexReleasesTest {
 
     rolledBack.run(it -> it.users.put(5L, new User("ada")));
 
-    assertThatThrownBy(() -> rolledBack.deploy(WithNumbered.class, BY_NUMBER))
-        .hasMessageContaining("rows 0 and 5");
+    var forward = rolledBack.deploy(WithNumbered.class, BY_NUMBER);
+    assertThat(forward.keys(it -> it.users.by(BY_NUMBER, 0))).containsExactly(0L, 5L);
+    assertThat(forward.<Long>read(it -> it.users.by(BY_NUMBER).count())).isEqualTo(2);
+    assertThatThrownBy(() -> forward.run(it -> it.users.put(6L, new Numbered("bob", 0))))
+        .hasMessageContaining(BY_NUMBER.name());
+    forward.run(it -> it.users.remove(0L));
+    assertThat(forward.keys(it -> it.users.by(BY_NUMBER, 0))).containsExactly(5L);
   }
 
   @Test
@@ -186,6 +192,45 @@ final class IndexReleasesTest {
     var converted = first.deploy(converting.index(BY_NUMBER.rewritingRows()));
 
     assertThat(converted.keys(it -> it.users.by(BY_NUMBER, (int) '2'))).containsExactly(2L);
+  }
+
+  record Lowered(String email) {
+    Lowered {
+      email = email.toLowerCase(Locale.ROOT);
+    }
+  }
+
+  record WithLowered(Table<Long, Lowered> users) {}
+
+  private static Scripted<First> withMixedCase(TableIndex... indexes) {
+    var first = withUsers(1, indexes);
+    first.run(it -> it.users.put(1L, new User("U0")));
+    first.run(it -> it.users.put(2L, new User("Bob")));
+    return first;
+  }
+
+  @Test
+  void aReadyIndexKeepsTheStoredValuesOfTheRowsThatAreNotRewritten() {
+    var reading = withMixedCase(BY_EMAIL).deploy(WithLowered.class, BY_EMAIL);
+    assertThat(reading.keys(it -> it.users.by(BY_EMAIL, "Bob"))).containsExactly(2L);
+
+    var rewriting = reading.deploy(WithLowered.class, BY_EMAIL.rewritingRows());
+    assertThat(rewriting.keys(it -> it.users.by(BY_EMAIL, "bob"))).containsExactly(2L);
+    assertThat(rewriting.keys(it -> it.users.by(BY_EMAIL, "U0"))).containsExactly(1L);
+    assertThat(rewriting.keys(it -> it.users.by(BY_EMAIL, "u0"))).containsExactly(0L);
+  }
+
+  @Test
+  void aRewritingReleaseThatFailsChangesNoRowAndLeavesNothingForTheNextOne() {
+    var first = withMixedCase();
+
+    assertThatThrownBy(() -> first.deploy(WithLowered.class, BY_EMAIL.rewritingRows()))
+        .hasMessageContaining("rows 0 and 1");
+    assertThat(first.read(it -> it.users.get(2L)).orElseThrow()).isEqualTo(new User("Bob"));
+    first.run(it -> it.users.put(3L, new User("bob")));
+
+    var plain = first.deploy(First.class, BY_EMAIL);
+    assertThat(plain.keys(it -> it.users.by(BY_EMAIL))).containsExactly(2L, 1L, 3L, 0L);
   }
 
   record WithoutUsers() {}

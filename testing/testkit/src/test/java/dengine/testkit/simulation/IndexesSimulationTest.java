@@ -54,6 +54,7 @@ final class IndexesSimulationTest {
             "undeclared index enforced",
             "index dropped",
             "index no longer out of space",
+            "ready with substitutes",
             "rows rewritten");
     assertThat(events.get("build in many steps")).isGreaterThan(events.get("build") / 2);
     for (String index : "CODE PAGES_AND_CODE TAGS SLOT LABEL SERIAL".split(" ", -1)) {

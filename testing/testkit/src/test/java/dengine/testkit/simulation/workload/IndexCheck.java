@@ -10,8 +10,10 @@ import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexKeys;
 import dengine.tables.state.Keys;
 import dengine.tables.state.StoredRows;
+import dengine.tables.state.Substitutes;
 import dengine.testkit.simulation.Violation;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -22,6 +24,7 @@ import java.util.Set;
 final class IndexCheck {
 
   private static final int SECTION_AT = 1 + Integer.BYTES;
+  private static final int SUBSTITUTES = 3;
   private static final HexFormat HEX = HexFormat.of();
 
   private IndexCheck() {}
@@ -50,7 +53,11 @@ final class IndexCheck {
           long problems = verifyEntries(rows, index, entries);
           check(counted.problems() == problems, index, "does not record its problems");
           boolean isReady = index.phase() instanceof StoredIndex.Ready;
-          check(!isReady || problems == 0, index, "has duplicates, or rows that do not fit");
+          check(
+              !isReady || (problems > 0) == index.is(StoredIndex.Flag.HAS_PROBLEMS),
+              index,
+              "has duplicates, or rows that do not fit");
+          verifySubstitutes(rows, index, entries);
         }
         check(counted.equals(IndexSize.decode(counters)), index, "has wrong counters");
       }
@@ -68,7 +75,9 @@ final class IndexCheck {
     long problems = 0;
     for (Write row : all(rows, table)) {
       byte[] key = Keys.without(table, row.key);
-      RowValues values = RowValues.of(index.spec(), key, index.covers(key) ? row.value : null);
+      RowValues values =
+          Substitutes.indexed(
+              CallRows.ofQuery(rows), index, key, index.covers(key) ? row.value : null);
       if (values.misfit() != null) {
         expected.add(HEX.formatHex(key));
         problems++;
@@ -80,6 +89,7 @@ final class IndexCheck {
     }
     List<String> found =
         entries.stream()
+            .filter(entry -> entry.key[SECTION_AT] < SUBSTITUTES)
             .map(entry -> Keys.concat(entry.key, entry.value))
             .map(entry -> HEX.formatHex(entry, SECTION_AT + 1, entry.length))
             .sorted()
@@ -88,10 +98,21 @@ final class IndexCheck {
     return problems;
   }
 
+  private static void verifySubstitutes(StoredRows rows, StoredIndex index, List<Write> entries) {
+    for (Write entry : entries) {
+      if (entry.key[SECTION_AT] >= SUBSTITUTES) {
+        byte[] key = Arrays.copyOfRange(entry.key, SECTION_AT + 1, entry.key.length);
+        boolean hasRow = rows.get(Keys.concat(Keys.rowsOf(index.spec().table()), key)) != null;
+        check(index.hasSubstitutes() && hasRow, index, "has a stray substitute or pending row");
+      }
+    }
+  }
+
   private static IndexSize count(List<Write> rows) {
     long entries = rows.stream().filter(row -> row.key[SECTION_AT] == 0).count();
     long bytes = rows.stream().mapToLong(row -> CallRows.growth(row.key, null, row.value)).sum();
-    return new IndexSize(entries, bytes, rows.size() - entries);
+    long indexed = rows.stream().filter(row -> row.key[SECTION_AT] < SUBSTITUTES).count();
+    return new IndexSize(entries, bytes, indexed - entries);
   }
 
   static List<Write> all(StoredRows rows, byte[] prefix) {

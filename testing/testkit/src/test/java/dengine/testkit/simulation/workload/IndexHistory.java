@@ -89,7 +89,8 @@ final class IndexHistory {
       } else if (old.phase() instanceof StoredIndex.Building building) {
         built(building.rows(), index, node, release);
       } else if (old.phase() instanceof StoredIndex.Ready) {
-        coverage.hitIf(index.phase() instanceof StoredIndex.Built, "conflict in a rollback");
+        coverage.hitIf(index.is(StoredIndex.Flag.HAS_PROBLEMS), "conflict in a rollback");
+        coverage.hitIf(index.hasSubstitutes(), "ready with substitutes");
       }
     }
     catalog = next;

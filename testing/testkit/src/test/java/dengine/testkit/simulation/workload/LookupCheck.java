@@ -10,6 +10,7 @@ import dengine.testkit.simulation.workload.Library.Index;
 import dengine.testkit.simulation.workload.Library.Place;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -44,12 +45,12 @@ final class LookupCheck<B extends Book> {
   Optional<String> difference() {
     Rows<Place, B> whole = books.by(index.declaration);
     for (Row<Place, B> row : books.rows()) {
-      index.entriesOf(row).forEach(values -> expected.add(new Entry<>(values, row)));
+      entriesOf(row).forEach(values -> expected.add(new Entry<>(values, row)));
     }
     // The sort is stable, so equal values stay in the order of their keys.
     expected.sort((a, b) -> Arrays.compare(a.values.toArray(), b.values.toArray(), ORDER));
     if (index.isUnique()) {
-      var values = expected.stream().map(Entry::values).filter(it -> !it.contains(null)).toList();
+      var values = expected.stream().map(Entry::values).filter(this::isExclusive).toList();
       if (values.stream().distinct().count() < values.size()) {
         return Optional.of("the index " + index + " has duplicates: " + values);
       }
@@ -130,5 +131,19 @@ final class LookupCheck<B extends Book> {
               "%s of %s differs from a scan: %.200s instead of %.200s"
                   .formatted(what, index, found, scanned));
     }
+  }
+
+  /// Until a row without a label is rewritten, a ready index may have it as it is stored.
+  private List<List<Object>> entriesOf(Row<Place, B> row) {
+    boolean isAsStored =
+        index == Index.LABEL
+            && "none".equals(row.value().label())
+            && books.by(index.declaration, (Object) null).stream().anyMatch(row::equals);
+    return isAsStored ? List.of(Collections.singletonList(null)) : index.entriesOf(row);
+  }
+
+  /// A release without serials is never rejected for the 0 that its rows count as.
+  private boolean isExclusive(List<Object> values) {
+    return !values.contains(null) && !(index == Index.SERIAL && values.getLast().equals(0));
   }
 }
