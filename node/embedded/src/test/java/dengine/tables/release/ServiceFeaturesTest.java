@@ -6,6 +6,7 @@ import dengine.api.service.Command;
 import dengine.engine.application.ServiceRelease;
 import dengine.machine.Service;
 import dengine.machine.Table;
+import dengine.machine.TableIndex;
 import dengine.tables.runner.Definition;
 import java.util.List;
 import java.util.Set;
@@ -56,7 +57,24 @@ final class ServiceFeaturesTest {
     record Buy(String count, Box box) implements Command<Void> {}
   }
 
+  record Integers(byte a, short b, int c, long d, Byte e, Short f, Integer g, Long h) {}
+
+  record Scalars(Integers integers, Float a, Double b, Boolean c, Character d, Sizes size) {}
+
+  record Stock(Table<Long, Scalars> items) {}
+
   private final ServiceRelease first = release(shop(Shop.class, Buy.class));
+
+  /// Nodes with different releases of d-engine compare these hashes.
+  @Test
+  void theHashesOfFeaturesNeverChange() {
+    var service =
+        shop(Stock.class, Buy.class)
+            .index(TableIndex.on("items", "integers.c"))
+            .timer(Scalars.class, (stock, timer, context) -> {});
+
+    assertThat(release(service).name()).isEqualTo("f08b23ea");
+  }
 
   @Test
   void anAdditionAtAnyDepthIsNewer() {
