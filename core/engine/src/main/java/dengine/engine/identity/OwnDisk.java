@@ -13,8 +13,19 @@ import org.jspecify.annotations.Nullable;
 /// Decides from the credentials of other nodes whether this node runs on the wrong disk: an older
 /// copy (rule I6), or an empty one in place of its volume (rule I8). Thread-safe.
 ///
-/// The credentials may come from a stray copy of a node or of a whole cluster, which must not stop
-/// this one. So no rule relies on a mark alone.
+/// Such a node has forgotten entries that it acknowledged, so its vote could elect a leader that
+/// lacks them. Its peers remember how far they have seen its disk, in a [Mark]. But credentials may
+/// come from a stray copy of a node or of a whole cluster, which must not stop this one. So no rule
+/// relies on a mark alone. With respect to each peer, the disk is in one of these states:
+///
+/// 1. *Trusted:* the peer has no mark ahead of the disk, or its mark may describe a copy.
+/// 2. *In doubt:* its mark is ahead. The node neither votes nor leads until it reaches the mark.
+///    The doubt lapses unless the peer shows in time that their logs agree.
+/// 3. *Outdated:* the logs agree, and the node has found no leader in time. It must stop.
+/// 4. *Forked:* their committed entries differ, so the peer's marks are ignored.
+///
+/// For example, node 2 acknowledges index 900, and is restored from a copy that ends at 500. Node 1
+/// presents its mark of 900, so node 2 does not vote for node 3, whose log ends at 700.
 public final class OwnDisk {
 
   /// How the reason begins with which an older copy stops.
@@ -61,12 +72,7 @@ public final class OwnDisk {
   boolean isBelowMarkOf(
       int from, Credentials sender, boolean isConfirmed, Credentials own, LongSupplier clock) {
     Mark mark = markOf(own, sender);
-    if (mark == null
-        || !mark.isAheadOf(own)
-        || forked.contains(from)
-        || (!isConfirmed && mark.place() != Mark.placeOf(own.address()))
-        || (!isConfirmed && own.hasCaughtUp() && mark.process() != own.process())
-        || ((!isConfirmed || own.hasCaughtUp()) && isOfAClone(mark, own, clock.getAsLong()))) {
+    if (mark == null || !mark.isAheadOf(own) || mayBeStray(from, mark, isConfirmed, own, clock)) {
       doubts.remove(from);
       return false;
     }
@@ -76,6 +82,20 @@ public final class OwnDisk {
         new Doubt(mark, now, now, false),
         (last, unused) -> new Doubt(last.mark, last.since, now, last.agrees));
     return true;
+  }
+
+  /// Whether a mark may describe a copy of this node, and so proves nothing about this disk.
+  private boolean mayBeStray(
+      int from, Mark mark, boolean isConfirmed, Credentials own, LongSupplier clock) {
+    boolean hasForked = forked.contains(from);
+    boolean strangerSawAnotherAddress = !isConfirmed && mark.place() != Mark.placeOf(own.address());
+    boolean strangerContradictsLeader =
+        !isConfirmed && own.hasCaughtUp() && mark.process() != own.process();
+    boolean mayHaveSeenAClone = !isConfirmed || own.hasCaughtUp();
+    return hasForked
+        || strangerSawAnotherAddress
+        || strangerContradictsLeader
+        || (mayHaveSeenAClone && isOfAClone(mark, own, clock.getAsLong()));
   }
 
   /// Whether the mark was taken from another process while this one was running. The monotonic
