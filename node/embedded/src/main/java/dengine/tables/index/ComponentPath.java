@@ -7,6 +7,7 @@ import dengine.json.StoredNames;
 import dengine.json.ValuePath;
 import dengine.tables.schema.KeyFormat;
 import dengine.tables.schema.KeyKind;
+import dengine.tables.schema.SchemaPath;
 import dengine.tables.schema.StateType;
 import dengine.tables.schema.TableType;
 import java.util.ArrayList;
@@ -38,8 +39,8 @@ final class ComponentPath {
     this.paths = state.paths();
     this.names = names;
     this.keys = Objects.requireNonNull(table.keys());
-    String row = table.storedName() + "#" + conversions;
-    String key = table.storedName() + "#key.";
+    String row = SchemaPath.ofRow(table.storedName(), conversions).text();
+    String key = SchemaPath.ofKey(table.storedName()).text();
     List<String> segments = List.of(name.split("\\.", -1));
     String first = segments.getFirst();
     boolean isInRow = componentsAt(row).contains(first);
@@ -91,7 +92,7 @@ final class ComponentPath {
     isPlain &= RecordCode.isPlain(owner);
     storedName.add(stored);
     steps.add(stored);
-    path += "." + stored;
+    path = new SchemaPath(path).component(stored).text();
     enterCollections();
   }
 

@@ -3,6 +3,7 @@ package dengine.tables.index;
 import dengine.json.RecordCode;
 import dengine.machine.definition.IndexParts;
 import dengine.machine.definition.TableParts;
+import dengine.tables.schema.SchemaPath;
 import dengine.tables.schema.StateType;
 import dengine.tables.schema.TableType;
 import java.util.ArrayList;
@@ -126,7 +127,7 @@ public final class DeclaredIndexes {
         storedTable,
         table -> {
           long hash = 0;
-          for (var entry : state.paths().subMap(table + "#0", table + "#:").entrySet()) {
+          for (var entry : SchemaPath.inRowsOf(table, state.paths()).entrySet()) {
             Class<?> owner = entry.getValue().owner();
             hash = hash * 31 + (entry.getKey() + entry.getValue().type()).hashCode();
             hash += owner == null ? 0 : RecordCode.fingerprint(owner);

@@ -5,6 +5,7 @@ import dengine.engine.application.ServiceRelease.Trait;
 import dengine.tables.runner.Definition;
 import dengine.tables.schema.Compatibility;
 import dengine.tables.schema.Schema;
+import dengine.tables.schema.SchemaPath;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,8 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +20,6 @@ import org.jspecify.annotations.Nullable;
 /// on the stored schemas, so the first description waits for all of them. Owned by the thread of
 /// `TableServices`.
 public final class OwnRelease {
-
-  /// The path of one of the types that a table's rows have had.
-  private static final Pattern ROW_TYPE = Pattern.compile("([^#]+)#\\d+");
 
   private record Checked(byte @Nullable [] schema, Set<Trait> ofIndexes, Set<Trait> traits) {}
 
@@ -60,9 +56,9 @@ public final class OwnRelease {
         stored.elements().stream().map(Schema.Element::path).collect(Collectors.toSet());
     boolean converts =
         stored.with(service.state().type()).elements().stream()
-            .map(element -> ROW_TYPE.matcher(element.path()))
-            .filter(Matcher::matches)
-            .anyMatch(type -> paths.contains(type.group(1)) && !paths.contains(type.group()));
+            .map(Schema.Element::place)
+            .filter(SchemaPath::isRow)
+            .anyMatch(row -> paths.contains(row.table()) && !paths.contains(row.text()));
     return converts ? Set.of(Trait.ENDS_ROLLBACK) : Set.of();
   }
 

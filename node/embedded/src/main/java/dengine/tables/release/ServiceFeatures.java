@@ -6,6 +6,7 @@ import dengine.json.TypeGraph;
 import dengine.tables.index.IndexSpec;
 import dengine.tables.runner.Definition;
 import dengine.tables.schema.Schema;
+import dengine.tables.schema.Widening;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,21 +22,6 @@ import java.util.zip.CRC32C;
 /// accepts at each place in its requests and its stored data. Nodes with different releases of
 /// d-engine compare them, so the hashed texts must not change.
 public final class ServiceFeatures {
-
-  /// Each of these types accepts all values of the other one.
-  private static final Map<String, List<String>> NARROWER =
-      Map.ofEntries(
-          Map.entry("short", List.of("byte")),
-          Map.entry("int", List.of("short")),
-          Map.entry("long", List.of("int")),
-          Map.entry("Byte", List.of("byte")),
-          Map.entry("Short", List.of("short", "Byte")),
-          Map.entry("Integer", List.of("int", "Short")),
-          Map.entry("Long", List.of("long", "Integer")),
-          Map.entry("Float", List.of("float")),
-          Map.entry("Double", List.of("double")),
-          Map.entry("Boolean", List.of("boolean")),
-          Map.entry("Character", List.of("char")));
 
   private final Set<Integer> features = new HashSet<>();
 
@@ -123,6 +109,6 @@ public final class ServiceFeatures {
 
   private void add(String path, String type) {
     features.add(hash(path, type));
-    NARROWER.getOrDefault(type, List.of()).forEach(narrower -> add(path, narrower));
+    Widening.narrowerThan(type).forEach(narrower -> add(path, narrower));
   }
 }

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -35,31 +36,26 @@ final class AddedComponents {
     List<Schema.Element> lacking =
         stored.stream().filter(it -> !own.containsKey(it.path())).toList();
     for (Schema.Element element : lacking) {
-      String path = element.path();
-      String parent = Compatibility.nearest(own, path);
-      SchemaPaths.Part part = own.get(parent);
+      SchemaPath path = element.place();
+      SchemaPath parent = path.nearestIn(own.keySet());
+      SchemaPaths.Part part = own.get(parent.text());
       Class<?> owner = part == null ? null : part.owner();
-      if (owner != null && path.startsWith(".", parent.length()) && !isInsideValue(path, parent)) {
+      Optional<String> name = path.componentOf(parent);
+      if (owner != null && name.isPresent()) {
         found
             .computeIfAbsent(owner, unused -> new HashMap<>())
             .merge(
-                path.substring(parent.length() + 1),
+                name.get(),
                 new Component(typesBelow(path, lacking), absent(owner, element), isInRows),
                 AddedComponents::merge);
       }
     }
   }
 
-  static boolean isInsideValue(String path, String parent) {
-    return path.substring(parent.length() + 1).chars().anyMatch(it -> ".<[{=".indexOf(it) >= 0);
-  }
-
-  private static Set<String> typesBelow(String path, List<Schema.Element> elements) {
-    Map<String, Boolean> root = Map.of(path, true);
+  private static Set<String> typesBelow(SchemaPath path, List<Schema.Element> elements) {
     return elements.stream()
-        .filter(
-            it -> it.path().startsWith(path) && !Compatibility.nearest(root, it.path()).isEmpty())
-        .map(it -> it.path().substring(path.length()) + " " + it.type())
+        .filter(it -> it.place().isWithin(path))
+        .map(it -> it.place().stepsFrom(path) + " " + it.type())
         .collect(Collectors.toSet());
   }
 

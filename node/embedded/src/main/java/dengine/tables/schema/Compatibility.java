@@ -4,7 +4,6 @@ import dengine.json.SchemaPaths;
 import dengine.json.StoredNames;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -17,8 +16,6 @@ import java.util.SortedMap;
 /// nothing, and everything that it lacks was added after what it has.
 public final class Compatibility {
 
-  private static final String SEPARATORS = "#.<[{=";
-  private static final List<String> INTEGERS = List.of("byte", "short", "int", "long");
   private static final int MAX_REPORTED = 5;
 
   private final StateType<?> release;
@@ -62,7 +59,7 @@ public final class Compatibility {
                     element ->
                         element.generation() >= newest
                             && element.generation()
-                                > generations.getOrDefault(nearestOwn(element.path()), 1));
+                                > generations.getOrDefault(nearestOwn(element.place()).text(), 1));
   }
 
   /// Whether rows may have components that this release does not know.
@@ -93,63 +90,24 @@ public final class Compatibility {
   /// when the rows get a new type continues, because it may still be needed for a quorum.
   public Optional<String> obstacleToStart() {
     return isEarlier
-        ? describe(missing.stream().filter(element -> isConverted(element.path())).toList())
+        ? describe(missing.stream().filter(element -> isConverted(element.place())).toList())
         : describe(missing);
   }
 
   private boolean covers(Schema.Element stored) {
-    SchemaPaths.Part part = own.get(nearestOwn(stored.path()));
+    SchemaPaths.Part part = own.get(nearestOwn(stored.place()).text());
     return part != null
         && (part.type().equals(SchemaPaths.REMOVED)
-            || (own.containsKey(stored.path()) && reads(part.type(), stored.type())));
+            || (own.containsKey(stored.path()) && Widening.reads(part.type(), stored.type())));
   }
 
-  /// The longest of this release's paths that is this one, or leads to it; empty if there is none.
-  private String nearestOwn(String path) {
-    return nearest(own, path);
-  }
-
-  static String nearest(Map<String, ?> own, String path) {
-    for (int end = path.length(); end > 0; end--) {
-      if ((end == path.length() || SEPARATORS.indexOf(path.charAt(end)) >= 0)
-          && own.containsKey(path.substring(0, end))) {
-        return path.substring(0, end);
-      }
-    }
-    return "";
-  }
-
-  /// Whether every value of the stored type is also one of the other: an integer may become wider,
-  /// and a primitive may become nullable.
-  static boolean reads(String type, String stored) {
-    boolean losesNull = isPrimitive(type) && !isPrimitive(stored);
-    int storedWidth = INTEGERS.indexOf(primitive(stored));
-    return !losesNull
-        && (primitive(type).equals(primitive(stored))
-            || (storedWidth >= 0 && INTEGERS.indexOf(primitive(type)) > storedWidth));
-  }
-
-  private static boolean isPrimitive(String type) {
-    return type.equals(primitive(type));
-  }
-
-  private static String primitive(String type) {
-    return switch (type) {
-      case "Integer" -> "int";
-      case "Character" -> "char";
-      case "Byte", "Short", "Long", "Float", "Double", "Boolean" -> type.toLowerCase(Locale.ROOT);
-      default -> type;
-    };
+  private SchemaPath nearestOwn(SchemaPath path) {
+    return path.nearestIn(own.keySet());
   }
 
   /// Whether a path belongs to a type of rows that this release does not have at all.
-  private boolean isConverted(String path) {
-    String nearest = nearestOwn(path);
-    return !nearest.isEmpty() && path.startsWith("#", nearest.length()) && !isKey(path);
-  }
-
-  private static boolean isKey(String path) {
-    return path.contains("#key");
+  private boolean isConverted(SchemaPath path) {
+    return path.isInRow() && nearestOwn(path).text().equals(path.table());
   }
 
   private Optional<String> describe(List<Schema.Element> elements) {
@@ -165,13 +123,13 @@ public final class Compatibility {
 
   /// Whether the advice for another element covers this one.
   private boolean isInsideChanged(Schema.Element element, List<Schema.Element> all) {
-    String nearest = nearestOwn(element.path());
+    String nearest = nearestOwn(element.place()).text();
     return !nearest.equals(element.path())
         && all.stream().anyMatch(other -> other.path().equals(nearest));
   }
 
   private String advice(Schema.Element element) {
-    String path = element.path();
+    SchemaPath path = element.place();
     String stored = element.table();
     String table =
         release.tables().stream()
@@ -182,8 +140,8 @@ public final class Compatibility {
     if (table == null) {
       return StoredNames.advice(release.type(), "table", stored);
     }
-    String nearest = nearestOwn(path);
-    SchemaPaths.Part part = Objects.requireNonNull(own.get(nearest));
+    SchemaPath nearest = nearestOwn(path);
+    SchemaPaths.Part part = Objects.requireNonNull(own.get(nearest.text()));
     Class<?> owner = part.owner();
     if (isConverted(path)) {
       return "A later release has converted the rows of \"%s\": run that release, or keep its"
@@ -192,17 +150,15 @@ public final class Compatibility {
     }
     if (!nearest.equals(path) && owner != null) {
       String kind = owner.isEnum() ? "constant" : owner.isInterface() ? "variant" : "component";
-      return StoredNames.advice(
-          owner, kind, path.substring(nearest.length() + 1).split("[#.<>\\[{=]", 2)[0]);
+      return StoredNames.advice(owner, kind, path.nameBelow(nearest));
     }
-    if (isKey(path) || path.equals(stored)) {
+    if (path.isInKey() || path.isTable()) {
       return ("The key of \"%s\" is stored as %s, and is now %s. A key cannot change: add a new"
               + " table, and move the rows with a command.")
           .formatted(table, element.type(), part.type());
     }
     return ("%s is stored as %s, and is now %s: keep a copy of the old row type, and declare"
             + " .converted(\"%s\", OldRow.class, old -> newRow).")
-        .formatted(
-            table + path.replaceFirst("^[^#]*#\\d+", ""), element.type(), part.type(), table);
+        .formatted(table + path.stepsInRow(), element.type(), part.type(), table);
   }
 }

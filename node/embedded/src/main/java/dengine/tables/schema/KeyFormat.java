@@ -65,13 +65,13 @@ public final class KeyFormat {
   /// Adds the key's description to `paths`.
   ///
   /// @throws IllegalArgumentException if the type cannot be a key
-  KeyFormat(Type type, StoredNames names, String path, SchemaPaths paths) {
+  KeyFormat(Type type, StoredNames names, String table, SchemaPaths paths) {
     this.names = names;
-    this.root = part(type, path + ".", paths, 0);
-    paths.add(path, root.layout, null);
+    this.root = part(type, SchemaPath.ofKey(table), paths, 0);
+    paths.add(SchemaPath.ofKeyLayout(table).text(), root.layout, null);
   }
 
-  private Part part(Type type, String path, SchemaPaths paths, int depth) {
+  private Part part(Type type, SchemaPath path, SchemaPaths paths, int depth) {
     Class<?> raw = MethodType.methodType(Components.raw(type)).wrap().returnType();
     if (raw.isEnum()) {
       return ofEnum(raw, path, paths);
@@ -79,9 +79,9 @@ public final class KeyFormat {
     if (Components.has(raw) && depth < MAX_DEPTH) {
       return ofRecord(type, path, paths, depth);
     }
-    paths.add(path, raw.getSimpleName(), null);
+    paths.add(path.text(), raw.getSimpleName(), null);
     KeyKind kind = KeyKind.of(raw);
-    leaves.put(path, kind);
+    leaves.put(path.text(), kind);
     return kind == KeyKind.INTEGER
         ? ofInteger(raw)
         : scalar(
@@ -114,19 +114,21 @@ public final class KeyFormat {
         in -> narrow.apply(BigInteger.valueOf((Long) KeyKind.INTEGER.read(in))));
   }
 
-  private Part ofEnum(Class<?> type, String path, SchemaPaths paths) {
+  private Part ofEnum(Class<?> type, SchemaPath path, SchemaPaths paths) {
     Map<Object, String> stored = new HashMap<>();
     Map<String, Object> constants = new HashMap<>();
-    paths.add(path, "enum", type);
-    leaves.put(path, KeyKind.STRING);
+    paths.add(path.text(), "enum", type);
+    leaves.put(path.text(), KeyKind.STRING);
     for (Object constant : type.getEnumConstants()) {
       String name = names.of(type, Components.nameOf((Enum<?>) constant));
-      noteName(path + "=", name, Components.nameOf((Enum<?>) constant));
+      noteName(path.constant(name), name, Components.nameOf((Enum<?>) constant));
       stored.put(constant, name);
       constants.put(name, constant);
-      paths.add(path + "=" + name, "constant", null);
+      paths.add(path.constant(name).text(), "constant", null);
     }
-    names.removed(type).forEach(name -> paths.add(path + "=" + name, SchemaPaths.REMOVED, null));
+    names
+        .removed(type)
+        .forEach(name -> paths.add(path.constant(name).text(), SchemaPaths.REMOVED, null));
     return scalar(
         type,
         "enum",
@@ -142,16 +144,16 @@ public final class KeyFormat {
         });
   }
 
-  private Part ofRecord(Type type, String path, SchemaPaths paths, int depth) {
+  private Part ofRecord(Type type, SchemaPath path, SchemaPaths paths, int depth) {
     Class<?> raw = Components.raw(type);
     Components components = new Components(type);
     List<Part> parts = new ArrayList<>();
     StringJoiner layout = new StringJoiner(", ", "(", ")");
-    paths.add(path, "record", raw);
+    paths.add(path.text(), "record", raw);
     for (int i = 0; i < components.names().size(); i++) {
       String name = names.of(raw, components.names().get(i));
-      noteName(path + ".", name, components.names().get(i));
-      parts.add(part(components.types().get(i), path + "." + name, paths, depth + 1));
+      noteName(path.component(name), name, components.names().get(i));
+      parts.add(part(components.types().get(i), path.component(name), paths, depth + 1));
       layout.add(parts.getLast().layout + " " + name);
     }
     return new Part(
@@ -171,9 +173,9 @@ public final class KeyFormat {
         });
   }
 
-  private void noteName(String prefix, String stored, String current) {
+  private void noteName(SchemaPath path, String stored, String current) {
     if (!stored.equals(current)) {
-      renamed.put(prefix + stored, current);
+      renamed.put(path.text(), current);
     }
   }
 

@@ -89,14 +89,14 @@ public final class ReleaseHistory {
     stored.with(own).elements().forEach(it -> since.putIfAbsent(it.path(), it.generation()));
     Set<String> added = new HashSet<>();
     for (String path : own.keySet()) {
-      int dot = path.lastIndexOf('.');
-      String parent = path.substring(0, Math.max(dot, 0));
-      SchemaPaths.Part record = own.get(parent);
+      SchemaPath place = new SchemaPath(path);
+      SchemaPath parent = place.enclosingRecord();
+      SchemaPaths.Part record = own.get(parent.text());
       Class<?> owner = record == null ? null : record.owner();
-      if (owner != null
-          && !AddedComponents.isInsideValue(path, parent)
-          && since.getOrDefault(path, 0) > since.getOrDefault(parent, 0)) {
-        Optional.ofNullable(names.current(owner, path.substring(dot + 1)))
+      if (owner != null && since.getOrDefault(path, 0) > since.getOrDefault(parent.text(), 0)) {
+        place
+            .componentOf(parent)
+            .map(name -> names.current(owner, name))
             .ifPresent(name -> added.add(owner.getSimpleName() + "." + name));
       }
     }
@@ -126,28 +126,28 @@ public final class ReleaseHistory {
   private Set<String> changed(String prefix) {
     Map<String, Set<List<String>>> before = new TreeMap<>();
     Map<String, Set<List<String>>> now = new HashMap<>();
-    stored(prefix).forEach(element -> addByKind(before, element.path(), element.type()));
+    stored(prefix).forEach(element -> addByKind(before, element.place(), element.type()));
     messages
         .paths
         .parts()
         .forEach(
             (path, part) -> {
-              if (path.equals(prefix + "<" + kind(path) + ">") && isRemoved(part)) {
-                before.remove(kind(path));
+              SchemaPath place = new SchemaPath(path);
+              if (place.isVariantOf(prefix) && isRemoved(part)) {
+                before.remove(place.variant());
               } else if (path.startsWith(prefix)) {
-                addByKind(now, path, part.type());
+                addByKind(now, place, part.type());
               }
             });
     before.entrySet().removeIf(kind -> kind.getValue().equals(now.get(kind.getKey())));
     return before.keySet();
   }
 
-  private static void addByKind(Map<String, Set<List<String>>> kinds, String path, String type) {
-    kinds.computeIfAbsent(kind(path), unused -> new HashSet<>()).add(List.of(path, type));
-  }
-
-  private static String kind(String path) {
-    return path.substring(path.indexOf('<') + 1).split(">", 2)[0];
+  private static void addByKind(
+      Map<String, Set<List<String>>> kinds, SchemaPath path, String type) {
+    kinds
+        .computeIfAbsent(path.variant(), unused -> new HashSet<>())
+        .add(List.of(path.text(), type));
   }
 
   private static boolean isRemoved(SchemaPaths.Part part) {
@@ -160,7 +160,7 @@ public final class ReleaseHistory {
     for (Schema.Element element : history.elements()) {
       added.computeIfPresent(
           element.path(),
-          (path, part) -> Compatibility.reads(element.type(), part.type()) ? null : part);
+          (path, part) -> Widening.reads(element.type(), part.type()) ? null : part);
     }
     return !added.values().stream().allMatch(ReleaseHistory::isRemoved);
   }
@@ -186,9 +186,10 @@ public final class ReleaseHistory {
     List<String> lacking = since.keySet().stream().filter(path -> !own.containsKey(path)).toList();
     return history.with(own).generation() == latest
         && lacking.stream()
+            .map(SchemaPath::new)
             .allMatch(
                 path ->
-                    since.getOrDefault(path, 0) == latest
-                        && since.getOrDefault(Compatibility.nearest(own, path), 1) < latest);
+                    since.getOrDefault(path.text(), 0) == latest
+                        && since.getOrDefault(path.nearestIn(own.keySet()).text(), 1) < latest);
   }
 }

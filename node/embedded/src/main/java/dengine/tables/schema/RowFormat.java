@@ -45,9 +45,9 @@ public final class RowFormat {
     formats.add(new RowJson(type, names));
   }
 
-  void describe(String path, SchemaPaths paths) {
+  void describe(String table, SchemaPaths paths) {
     for (int i = 0; i < formats.size(); i++) {
-      formats.get(i).describe(path + "#" + i, paths);
+      formats.get(i).describe(SchemaPath.ofRow(table, i).text(), paths);
     }
   }
 

@@ -46,7 +46,12 @@ public record Schema(List<Element> elements) {
 
     /// The stored name of its table.
     public String table() {
-      return path.split("#", 2)[0];
+      return place().table();
+    }
+
+    /// Its path, for taking it apart.
+    public SchemaPath place() {
+      return new SchemaPath(path);
     }
   }
 

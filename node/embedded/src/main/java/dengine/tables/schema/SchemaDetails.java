@@ -55,9 +55,14 @@ public final class SchemaDetails {
       }
     }
     release.details().forEach((path, detail) -> all.add(element(path, detail)));
-    release.paths().entrySet().stream()
-        .filter(it -> it.getKey().contains("#") && it.getValue().type().equals(SchemaPaths.REMOVED))
-        .forEach(it -> all.add(element(it.getKey(), SchemaPaths.REMOVED)));
+    List<SchemaPath> removed =
+        release.paths().entrySet().stream()
+            .filter(it -> it.getValue().type().equals(SchemaPaths.REMOVED))
+            .map(it -> new SchemaPath(it.getKey()))
+            .toList();
+    removed.stream()
+        .filter(path -> !path.isTable())
+        .forEach(path -> all.add(element(path.text(), SchemaPaths.REMOVED)));
     // The details of a dropped table must not apply to a new one with its name.
     Set<String> existing =
         tables.elements().stream()
@@ -67,10 +72,9 @@ public final class SchemaDetails {
     elements.stream()
         .filter(it -> existing.contains(it.table()) && !isSuperseded(it, release, tables))
         .forEach(all::add);
-    release.paths().entrySet().stream()
-        .filter(it -> !it.getKey().contains("#") && existing.contains(it.getKey()))
-        .filter(it -> it.getValue().type().equals(SchemaPaths.REMOVED))
-        .forEach(it -> all.add(element(it.getKey(), ABSENT)));
+    removed.stream()
+        .filter(path -> path.isTable() && existing.contains(path.text()))
+        .forEach(path -> all.add(element(path.text(), ABSENT)));
     return Optional.of(new Schema(List.copyOf(all))).filter(next -> !next.equals(stored));
   }
 
@@ -95,7 +99,7 @@ public final class SchemaDetails {
   /// The latest leader's names for its tables, then those of removed ones, by their stored names.
   public Map<String, String> tableNames() {
     Map<String, String> tables = new LinkedHashMap<>(names);
-    tables.keySet().removeIf(path -> path.contains("#"));
+    tables.keySet().removeIf(path -> !new SchemaPath(path).isTable());
     return tables;
   }
 
@@ -103,11 +107,10 @@ public final class SchemaDetails {
   public Set<String> fieldNames(Schema tables) {
     Set<String> fields = new HashSet<>();
     for (Schema.Element element : tables.elements()) {
-      String path = element.path();
-      int start = Math.max(path.lastIndexOf('.'), path.lastIndexOf('<')) + 1;
-      if (start > 0) {
-        fields.add(names.getOrDefault(path, path.substring(start).replace(">", "")));
-      }
+      element
+          .place()
+          .lastField()
+          .ifPresent(name -> fields.add(names.getOrDefault(element.path(), name)));
     }
     return fields;
   }
@@ -142,9 +145,10 @@ public final class SchemaDetails {
       String path = element.path();
       // As Compatibility has it, a release may lack only a component that is newer than its record.
       int added = since.computeIfAbsent(path, unused -> element.generation());
-      boolean isOriginal = added == records.getOrDefault(Compatibility.nearest(records, path), 0);
+      SchemaPath record = element.place().nearestIn(records.keySet());
+      boolean isOriginal = added == records.getOrDefault(record.text(), 0);
       boolean isLive = isRecorded && !has(path, SchemaPaths.REMOVED);
-      boolean isRequired = path.startsWith("#key", storedTable.length()) || (isLive && isOriginal);
+      boolean isRequired = element.place().isInKey() || (isLive && isOriginal);
       // A release must read all earlier types, so the last one is the widest.
       parts.put(
           path,

@@ -59,9 +59,7 @@ public final class StateType<S> {
     String stored = parts.names().of(type, name);
     paths.add(stored, raw == Table.class ? "table" : "cell", null);
     KeyFormat keys =
-        raw == Table.class
-            ? new KeyFormat(arguments[0], parts.names(), stored + "#key", paths)
-            : null;
+        raw == Table.class ? new KeyFormat(arguments[0], parts.names(), stored, paths) : null;
     var conversions = parts.conversions().stream().filter(it -> it.table().equals(name)).toList();
     var rows = new RowFormat(name, arguments[arguments.length - 1], conversions, parts.names());
     rows.describe(stored, paths);

@@ -3,6 +3,7 @@ package dengine.tables.stored;
 import dengine.json.ValuePath;
 import dengine.tables.schema.KeyFormat;
 import dengine.tables.schema.KeyKind;
+import dengine.tables.schema.SchemaPath;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -46,7 +47,8 @@ record KeyLayout(@Nullable KeyKind kind, Map<String, KeyLayout> components) {
   /// Visits the schema's paths of this key and its components, in their declared order.
   void forEachPath(String path, Consumer<String> action) {
     action.accept(path);
-    components.forEach((name, layout) -> layout.forEachPath(path + "." + name, action));
+    components.forEach(
+        (name, layout) -> layout.forEachPath(new SchemaPath(path).component(name).text(), action));
   }
 
   /// Bytes of another layout may cause any runtime exception.

@@ -5,6 +5,7 @@ import dengine.json.Json;
 import dengine.json.SchemaJson;
 import dengine.tables.schema.KeyFormat;
 import dengine.tables.schema.RowFormat;
+import dengine.tables.schema.SchemaPath;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -66,9 +67,9 @@ public final class StoredTable {
     this.columns = columns;
     this.hasDetails = hasDetails;
     this.hasDecimals = parts.values().stream().anyMatch(SchemaJson.Part::mayBeDecimal);
-    this.keyPart = parts.get(storedName + "#key");
+    this.keyPart = parts.get(SchemaPath.ofKeyLayout(storedName).text());
     int conversions = 0;
-    while (parts.containsKey(storedName + "#" + (conversions + 1))) {
+    while (parts.containsKey(SchemaPath.ofRow(storedName, conversions + 1).text())) {
       conversions++;
     }
     this.newest = conversions;
@@ -97,10 +98,10 @@ public final class StoredTable {
   public Map<String, SchemaJson.Part> types() {
     Set<String> paths = new LinkedHashSet<>();
     if (!isCell()) {
-      keys().layout.forEachPath(storedName + "#key.", paths::add);
+      keys().layout.forEachPath(SchemaPath.ofKey(storedName).text(), paths::add);
     }
     paths.addAll(new TreeSet<>(parts.keySet()));
-    paths.removeAll(Set.of(storedName, storedName + "#key"));
+    paths.removeAll(Set.of(storedName, SchemaPath.ofKeyLayout(storedName).text()));
     Map<String, SchemaJson.Part> types = new LinkedHashMap<>();
     for (String path : paths) {
       types.put(path.substring(storedName.length()), Objects.requireNonNull(parts.get(path)));
@@ -205,7 +206,8 @@ public final class StoredTable {
     KeyCodec codec = keys;
     if (codec == null) {
       KeyLayout layout = KeyLayout.parse(Objects.requireNonNull(keyPart).type());
-      codec = new KeyCodec(layout, new SchemaJson(storedName + "#key.", parts, columns));
+      codec =
+          new KeyCodec(layout, new SchemaJson(SchemaPath.ofKey(storedName).text(), parts, columns));
       keys = codec;
     }
     return codec;
@@ -236,7 +238,7 @@ public final class StoredTable {
 
   private SchemaJson format(int conversions) {
     return formats.computeIfAbsent(
-        conversions, it -> new SchemaJson(storedName + "#" + it, parts, columns));
+        conversions, it -> new SchemaJson(SchemaPath.ofRow(storedName, it).text(), parts, columns));
   }
 
   /// See [SchemaJson#keepingDecimals]. Returns `next` if a conversion lies between the two stored
