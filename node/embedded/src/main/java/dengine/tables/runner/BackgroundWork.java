@@ -7,34 +7,21 @@ import dengine.tables.state.CallIndexes;
 import dengine.tables.state.IndexKeys;
 import dengine.tables.state.Keys;
 import java.util.Objects;
-import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Builds and deletes indexes in short steps, whose cursors are stored with their writes, and paces
 /// the [Drops]. Owned by the runner.
 ///
-/// Each batch takes one step along. Most of its cost arises when the nodes apply it, so while there
-/// are calls, a step is sized by their writes as well as by their time.
+/// Each batch takes one step along. See [StepSize].
 final class BackgroundWork {
-  private static final int MIN_ROWS = 16;
   static final int MAX_READ_BYTES = 1 << 20;
   static final int MAX_WRITTEN_BYTES = 128 << 10;
-
-  /// The calls' time that earns a step one more row.
-  private static final long NANOS_PER_ROW = 50_000;
-
-  /// Without a call for this long, steps have their full size.
-  private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final PendingRows rows;
   private final CatalogRows indexes;
   private final Drops drops;
   private final SpaceAccount.Share space;
-  private OptionalLong lastCall = OptionalLong.empty();
-
-  /// The calls' time since the last step.
-  private long callNanos;
+  private final StepSize stepSize = new StepSize();
 
   BackgroundWork(PendingRows rows, CatalogRows indexes, Drops drops, SpaceAccount.Share space) {
     this.rows = rows;
@@ -45,8 +32,7 @@ final class BackgroundWork {
 
   /// A call has ended.
   void called(long startedAt, long now) {
-    callNanos += now - startedAt;
-    lastCall = OptionalLong.of(now);
+    stepSize.called(startedAt, now);
   }
 
   /// Adds a step to the open batch, if there is work. The batch must be sealed next.
@@ -54,14 +40,11 @@ final class BackgroundWork {
   /// @param hasBatchInFlight a step then does not take the place that the next call may need
   void step(long now, boolean hasBatchInFlight, int maxRows) {
     StoredIndex index = next();
-    boolean isIdle = lastCall.isEmpty() || now - lastCall.getAsLong() >= IDLE_NANOS;
-    long earned = Math.max(rows.open.writes.size() / 2, callNanos / NANOS_PER_ROW);
-    callNanos = 0;
     if ((index == null && !drops.hasWork()) || (hasBatchInFlight && rows.open.isEmpty())) {
+      stepSize.skip();
       return;
     }
-    int least = isIdle && rows.open.calls == 0 ? maxRows : Math.min(MIN_ROWS, maxRows);
-    int count = Math.clamp(earned, least, maxRows);
+    int count = stepSize.take(rows.open, now, maxRows);
     if (index == null) {
       drops.step(count);
     } else if (index.phase() instanceof StoredIndex.Building building) {
