@@ -52,7 +52,7 @@ public record Depot(Table<Long, Parcel> waiting, Table<Long, Parcel> delivered, 
   public static final int MAX_WEIGHT = 30;
   public static final TableIndex BY_LABEL = TableIndex.unique("waiting", "label");
   public static final TableIndex BY_TAG = TableIndex.on("waiting", "tags", "label");
-  public static final TableIndex BY_CITY = TableIndex.on("waiting", "returnTo.city");
+  public static final TableIndex BY_CITY = TableIndex.on("waiting", "returnTo.city").ignoringCase();
 
   private static final int PAGE_SIZE = 2;
 
@@ -89,7 +89,7 @@ public record Depot(Table<Long, Parcel> waiting, Table<Long, Parcel> delivered, 
   /// Checks the weight last, so that a rejection has writes to discard.
   private Long accept(Accept accept, Context<Tracking> context) {
     long id = lastId.update(0L, last -> last + 1);
-    waiting.put(id, accept.parcel);
+    waiting.insert(id, accept.parcel);
     context.publish(new Accepted(id));
     if (accept.parcel.weight() > MAX_WEIGHT) {
       throw new CommandRejectedException(
@@ -101,6 +101,7 @@ public record Depot(Table<Long, Parcel> waiting, Table<Long, Parcel> delivered, 
   private void deliver(Arrival arrival, Context<Tracking> context) {
     waiting.move(arrival.id, delivered, arrival.id, parcel -> parcel);
     context.publish(new Delivered(arrival.id));
+    Expect.equal(context.isNearLimit(), false);
   }
 
   private Listing tagged(Tagged query) {

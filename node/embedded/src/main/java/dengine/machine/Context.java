@@ -34,6 +34,17 @@ public interface Context<E> {
     return Optional.empty();
   }
 
+  /// Whether this call should leave the rest of its work to a timer, because it is approaching its
+  /// limit of size or time. Check it before each row of a long loop. If it is true, [#schedule] a
+  /// timer that continues at that row, and return.
+  ///
+  /// While it is false, there is room for almost 2 MiB of rows, index entries, timers, events and
+  /// the result. Time never makes the first check true, so a loop progresses even on a slow node.
+  /// Always false with plain fields, which have neither limit.
+  default boolean isNearLimit() {
+    return false;
+  }
+
   /// Publishes an event of at most 1 MiB to subscribers and consumers.
   void publish(E event);
 

@@ -147,7 +147,8 @@ final class BadHandlersTest {
       for (var loop : loops.subList(0, 2)) {
         assertThatThrownBy(loop::join)
             .hasCauseInstanceOf(ServiceFailedException.class)
-            .hasMessageContaining("Run ran for longer than its time limit of 1000 ms");
+            .hasMessageContainingAll(
+                "Run ran for longer than its time limit of 1000 ms", "docs/large-jobs.md");
       }
       assertThatThrownBy(loops.getLast()::join)
           .hasCauseInstanceOf(RateLimitedException.class)

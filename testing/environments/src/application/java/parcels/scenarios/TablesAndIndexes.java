@@ -42,7 +42,7 @@ public final class TablesAndIndexes {
             state -> state.waiting().rows().reversed().before(3L).stream().map(Row::key).toList()),
         List.of(2L, 1L));
 
-    Expect.equal(depot.read(state -> state.waiting().by(Depot.BY_CITY, "Oslo").count()), 3L);
+    Expect.equal(depot.read(state -> state.waiting().by(Depot.BY_CITY, "OSLO").count()), 3L);
     Expect.equal(depot.read(state -> state.waiting().by(Depot.BY_LABEL).atLeast("b").count()), 2L);
     Listing first = depot.query(new Tagged("fragile", null));
     Expect.equal(first.labels(), List.of("a", "b"));

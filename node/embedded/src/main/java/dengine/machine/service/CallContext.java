@@ -10,16 +10,24 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /// The [Context] of one command or timer. It collects timers and events, which take effect only if
 /// the call succeeds.
 public final class CallContext<E> implements Context<E> {
+  /// Ends the message of each error at a call's limit of size or time.
+  public static final String HOW_TO_SPLIT =
+      "check Context.isNearLimit() and continue in a timer; see docs/large-jobs.md";
+
+  /// What a change counts besides its JSON and its id.
+  public static final int CHANGE_BYTES = 32;
+
   private static final int MAX_ID_LENGTH = 1024;
 
   /// Keeps sums and differences of times from overflowing.
   private static final Duration LONGEST = Duration.ofDays(365L * 10_000);
 
-  /// The limit for a service with tables. A change counts as its JSON, its id and 32 bytes.
+  /// The limit for a service with tables.
   private static final long MAX_BYTES = 3 << 20;
 
   /// What the call has asked for.
@@ -47,6 +55,7 @@ public final class CallContext<E> implements Context<E> {
   private final List<Change> changes = new ArrayList<>();
   private String caller = "";
   private StoredForm storedForm = (value, isTimer, json) -> json;
+  private BooleanSupplier limitCheck = () -> false;
   private long bytes;
   private boolean ended;
 
@@ -67,6 +76,16 @@ public final class CallContext<E> implements Context<E> {
   /// Sets how a service with tables stores timers and events, before its handler runs.
   public void setStoredForm(StoredForm form) {
     storedForm = form;
+  }
+
+  /// Sets what [#isNearLimit] returns in a service with tables, before its handler runs.
+  public void setLimitCheck(BooleanSupplier check) {
+    limitCheck = check;
+  }
+
+  @Override
+  public boolean isNearLimit() {
+    return limitCheck.getAsBoolean();
   }
 
   @Override
@@ -176,10 +195,10 @@ public final class CallContext<E> implements Context<E> {
     }
     if (!isCompared() && bytes + size > MAX_BYTES) {
       throw new IllegalStateException(
-          "the events and timers of one command may take %d bytes; split the command"
-              .formatted(MAX_BYTES));
+          "the events and timers of one command may take %d bytes; to split the command, %s"
+              .formatted(MAX_BYTES, HOW_TO_SPLIT));
     }
-    bytes += size + 32;
+    bytes += size + CHANGE_BYTES;
     changes.add(change);
   }
 }

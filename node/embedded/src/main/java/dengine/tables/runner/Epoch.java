@@ -230,6 +230,10 @@ final class Epoch<S, E> {
         new CallContext<>(service.types(), ids.next(), clock.atMost(now), header.timeOfDay, 1);
     rows.open.calls++;
     CallIndexes own = indexes.begin(release.unknownFor(source));
+    long deadline = now + service.timeLimit().toNanos();
+    var budget =
+        new CallBudget(own.rows(), context.changes(), () -> deadline - parts.clock().nanoTime());
+    context.setLimitCheck(budget::isSpent);
     return new HandlerCall<>(service, source, own, context, now, onAbandoned);
   }
 
@@ -388,8 +392,9 @@ final class Epoch<S, E> {
 
     TooLargeException(long bytes) {
       super(
-          "the rows, timers, events and result have %d bytes, permitted: %d; split the command"
-              .formatted(bytes, CallRows.MAX_BYTES));
+          ("the rows, timers, events and result have %d bytes, permitted: %d;"
+                  + " to split the command, %s")
+              .formatted(bytes, CallRows.MAX_BYTES, CallContext.HOW_TO_SPLIT));
     }
   }
 

@@ -129,6 +129,12 @@ public final class TimerRows {
     return new Stored(new Timer(id, in.get() != 0, in.getLong(), json), in.getInt());
   }
 
+  /// The most that setting or canceling a timer adds to a log entry, besides its JSON. It writes up
+  /// to three keys: that of its row, and those of its old and its new due time.
+  static long maxBytesOfChange(String id) {
+    return HEADER_BYTES + 3L * new Write(dueKey(new Timer(id, false, 0, NOTHING)), null).bytes();
+  }
+
   /// Starts the changes of one call, which go into its private writes.
   Changes change(Layer writes) {
     return new Changes(writes);

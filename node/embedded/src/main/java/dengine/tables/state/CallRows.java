@@ -3,6 +3,7 @@ package dengine.tables.state;
 import dengine.api.ClusterUnavailableException;
 import dengine.json.UnknownComponents;
 import dengine.kv.rows.RowBatch.Write;
+import dengine.machine.service.CallContext;
 import dengine.tables.index.IndexSize;
 import dengine.tables.index.StoredIndex;
 import java.nio.ByteBuffer;
@@ -122,11 +123,11 @@ public final class CallRows {
         needed += entry.bytes();
       }
     }
-    if (layer.writes().size() - entryWrites >= MAX_WRITES || bytes + needed > MAX_BYTES) {
+    if (writtenRows() >= MAX_WRITES || bytes + needed > MAX_BYTES) {
       throw new IllegalStateException(
           ("one command may write or delete %d rows with %d bytes, including their index"
-                  + " entries; split the command")
-              .formatted(MAX_WRITES, MAX_BYTES));
+                  + " entries; to split the command, %s")
+              .formatted(MAX_WRITES, MAX_BYTES, CallContext.HOW_TO_SPLIT));
     }
     try {
       Write replaced = layer.put(write);
@@ -183,6 +184,11 @@ public final class CallRows {
   /// What the writes add to a log entry.
   public synchronized long bytes() {
     return bytes;
+  }
+
+  /// How many rows count toward [#MAX_WRITES].
+  public synchronized int writtenRows() {
+    return layer.writes().size() - entryWrites;
   }
 
   boolean isQuery() {

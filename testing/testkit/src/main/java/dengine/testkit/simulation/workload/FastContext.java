@@ -31,6 +31,11 @@ record FastContext<E>(Context<E> real, long speed, boolean setsTimers) implement
   }
 
   @Override
+  public boolean isNearLimit() {
+    return real.isNearLimit();
+  }
+
+  @Override
   public int version() {
     return real.version();
   }
