@@ -2,11 +2,14 @@ package dengine.cli.cluster;
 
 import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.ConnectionOptions;
+import dengine.cli.context.Connector;
 import dengine.cli.context.ExitCode;
+import dengine.cli.context.ServiceToolCalls;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputFormat;
 import dengine.grpc.admin.ReplicaSummary;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,9 +31,9 @@ public final class StatusCommand extends ClusterCommand {
   @Override
   public Integer call() {
     ConnectionOptions.Endpoints endpoints = cluster.endpoints(context);
+    Connector connector = cluster.connector(context);
     ClusterStatus status =
-        pollUntilLeader(
-            new StatusPoller(cluster.connector(context), endpoints, cluster.explicitTimeout()));
+        pollUntilLeader(new StatusPoller(connector, endpoints, cluster.explicitTimeout()));
     ReplicaSummary replicas = status.replicas();
     switch (format.outputOr(OutputFormat.TABLE)) {
       case TABLE -> {
@@ -49,7 +52,19 @@ public final class StatusCommand extends ClusterCommand {
     status.warnings().forEach(context::report);
     replicas.alarming().forEach(one -> context.report(ReplicaSummary.alarm(one)));
     status.requireLeader(endpoints);
+    status
+        .reachable()
+        .filter(node -> node.details().filter(it -> !it.serviceProblems().isEmpty()).isPresent())
+        .flatMap(node -> indexFaults(connector, node.address()).stream())
+        .distinct()
+        .forEach(context::report);
     return replicas.alarming().isEmpty() ? ExitCode.OK : ExitCode.NEGATIVE;
+  }
+
+  private List<String> indexFaults(Connector connector, String address) {
+    try (var tools = new ServiceToolCalls(connector, List.of(address), cluster.timeout())) {
+      return IndexFaults.of(tools);
+    }
   }
 
   /// Without a leader, looks again: an election takes a moment, and a node that pauses may still

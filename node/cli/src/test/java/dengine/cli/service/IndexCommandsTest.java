@@ -149,6 +149,9 @@ final class IndexCommandsTest {
       assertThat(nodes.call(1, "/metrics", null))
           .containsPattern("dengine_service_indexes_unready\\S* 1");
       assertThat(nodes.run("service", "verify", "shop")).isEqualTo(1);
+      assertThat(nodes.shell.out).contains("rows 71 and 72");
+      assertThat(nodes.run("status")).isZero();
+      assertThat(nodes.shell.err).contains("rows 71 and 72");
       addUsers(nodes);
 
       assertThat(run(nodes, "reader", "indexes", "shop")).contains("rows 71 and 72");

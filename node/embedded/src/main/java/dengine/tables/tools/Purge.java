@@ -132,6 +132,11 @@ final class Purge {
         left.add(
             "the index %s is being built or dropped, and may still hold parts of deleted rows"
                 .formatted(index.spec().name()));
+      } else if (index.hasSubstitutes()) {
+        left.add(
+            ("the index %s may hold earlier values of changed rows; finish the rollout of the"
+                    + " release that declares it, or run `dengine service drop-index`")
+                .formatted(index.spec().name()));
       }
     }
     return left;
