@@ -54,7 +54,7 @@ final class QuotaWarner implements BackgroundTasks.Task {
     LOG.log(
         System.Logger.Level.WARNING,
         "event=nearly-full node={0} percent={1} used_mib={2} limit_mib={3} detail=\"at"
-            + " 100%, writes that add data are rejected: delete keys, or raise"
+            + " 100%, writes that add data are rejected: delete keys or rows, or raise"
             + " limits.max_data_size on all nodes; the in-memory store may also need a larger"
             + " heap\"",
         String.valueOf(nodeId),

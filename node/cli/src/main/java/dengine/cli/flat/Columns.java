@@ -61,7 +61,10 @@ final class Columns {
     if (whole < 0 && !missing.isEmpty() && !table.allowsMissingFields) {
       throw file.invalid(
           "line " + line,
-          "the columns " + missing + " are missing; add them, or pass --allow-missing-fields");
+          "the columns "
+              + missing
+              + " are missing; add them, because an import stores whole rows. Without --replace,"
+              + " --allow-missing-fields leaves them empty");
     }
   }
 

@@ -69,7 +69,8 @@ final class ImportCheck {
       problems.add(
           ("line %s: the stored row has another value, which may be newer (rows that differ: %s,"
                   + " new: %s, unchanged: %s). Pass --replace to overwrite such rows, or"
-                  + " --skip-existing to keep them")
+                  + " --skip-existing to keep them. If unrelated rows have the same key, change"
+                  + " that key in the file instead")
               .formatted(firstDifferingLine, differing, added, unchanged));
     }
     if (problems.isEmpty() && growthBytes > Math.max(0, freeBytes)) {

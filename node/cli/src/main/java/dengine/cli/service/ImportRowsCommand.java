@@ -91,6 +91,11 @@ final class ImportRowsCommand extends DataCommand {
     if (conversions != null && conversions < 0) {
       throw CommandException.usage("--conversions " + conversions + ": permitted: 0 or more");
     }
+    if (replace && allowMissingFields && flat.isChosen()) {
+      throw CommandException.usage(
+          "--replace stores whole rows, so it would erase the values of the missing columns; add"
+              + " those columns to the file, and leave out --allow-missing-fields");
+    }
     Existing existing = replace ? Existing.REPLACE : skipExisting ? Existing.SKIP : Existing.REJECT;
     String name = InputFiles.isDash(file) ? "standard input" : file.toString();
     Path path = InputFiles.of(context).seekable(file);

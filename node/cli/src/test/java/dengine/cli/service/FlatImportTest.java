@@ -186,6 +186,7 @@ final class FlatImportTest {
     imports(CLEAN.replace("price", "cost"), ITEMS, "--ignore-columns 'cost'");
     imports(CLEAN.replace("price", "FullName"), ITEMS, "it repeats column 2");
     imports("id,price\n1,2", ITEMS, "[fullName, soldAt] are missing");
+    imports("id,price\n1,2", ITEMS + " --replace --allow-missing-fields", "would erase");
     imports("{'id':'a','id':'b'}", NOTES, "'id' appears twice");
     imports(CLEAN, ISO_8859_1, ITEMS, "line 2: not valid UTF-8");
     imports(CLEAN, "", "pass --table and --key-columns");
