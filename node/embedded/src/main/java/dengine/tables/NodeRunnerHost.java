@@ -33,7 +33,8 @@ record NodeRunnerHost(Node node, KeyValueStore store) implements RunnerHost {
   @Override
   public long leadingTerm() {
     long term = node.role().term();
-    return node.isLeading() && node.hasRegainedState() && supportsTables(node) ? term : 0;
+    boolean serves = node.isLeading() && node.services().mayServe(term);
+    return serves && node.hasRegainedState() && supportsTables(node) ? term : 0;
   }
 
   @Override

@@ -5,6 +5,7 @@ import dengine.api.RejectedException;
 import dengine.api.lock.BargingLock;
 import dengine.api.log.SafeLogger;
 import dengine.engine.Node;
+import dengine.engine.application.ServiceRelease;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.StorageException;
 import dengine.kv.access.GuardedStore;
@@ -118,6 +119,7 @@ public final class TableServices {
     var unusedConditions = node.watchCondition(unused -> wake());
     var unusedVersions = node.watchMembership(unused -> wake());
     var unusedTicks = node.watchReplicas(unused -> tick());
+    node.services().onServing(this::wake);
     node.services().onTimeOfDay(this::wake);
     startWorker();
   }
@@ -309,7 +311,21 @@ public final class TableServices {
 
   private void updateIndexesAndRelease(TableService<?, ?> service, long now) {
     service.indexes().round(now);
-    release.update(service.definition(), service.storedSchema(), service.indexes().traits());
+    Set<ServiceRelease.Trait> traits = service.indexes().traits();
+    boolean isIgnored = traits.isEmpty() || isNew(service.definition().name());
+    release.update(service.definition(), service.storedSchema(), isIgnored ? Set.of() : traits);
+  }
+
+  /// Whether at most half of the applications run a service. Its indexes then have no say in who
+  /// leads, because the other nodes could not finish building them.
+  private boolean isNew(String service) {
+    List<ServiceRelease> peers =
+        node.services().memberReleases().entrySet().stream()
+            .filter(it -> it.getKey() != node.id() && !it.getValue().services().isEmpty())
+            .map(Map.Entry::getValue)
+            .toList();
+    long running = 1 + peers.stream().filter(it -> it.has(service)).count();
+    return 2 * running <= 1 + peers.size();
   }
 
   /// Looks after the stored services that this node does not run.

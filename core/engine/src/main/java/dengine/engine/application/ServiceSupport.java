@@ -70,7 +70,15 @@ public interface ServiceSupport {
   /// Tells the members what this node's services can do, so that the right release leads.
   void describeRelease(ServiceRelease release);
 
-  /// Whether a peer should retry a command that this node does not understand: a newer release is
+  /// Whether this node may run handlers as the leader of a term. It may not while its release is
+  /// not described, or while it hands the leadership to a more suitable one right after an
+  // election.
+  boolean mayServe(long term);
+
+  /// Sets the listener that runs when [#mayServe] has become true. It must not block.
+  void onServing(Runnable listener);
+
+  /// Whether a peer should retry a command that this node does not understand: another release is
   /// about to take over, or the peer has only just started and its release is not known yet.
   boolean mayGetNewerLeader(int peer);
 

@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 /// [Rollout], or because its own state machine hangs. Elections are not involved, so it affects
 /// neither safety nor failover. Owned by the event loop, unless a method says otherwise.
 ///
-/// Transfers only go upward, first by rank and then by release, so they cannot loop. A preferred
+/// Transfers only go upward, first by release and then by rank, so they cannot loop. A preferred
 /// node that keeps losing the leadership gets it back less and less often.
 public final class LeaderPlacement {
   private static final Logger LOG = SafeLogger.of(LeaderPlacement.class.getName());
@@ -173,13 +173,13 @@ public final class LeaderPlacement {
         peer ->
             ready.getOrDefault(peer.id(), 0) == STEADY_TICKS
                 && outranks(peer)
-                && !rollout.awaitsIndex(peer.id()),
+                && rollout.accepts(peer.id()),
         LeadershipBackoff.MAX_DELAY,
         now);
   }
 
   /// A node that should not lead at all does not wait for a peer to prove itself. Neither does
-  /// one with an older release, because commands are waiting for the transfer.
+  /// one with the wrong release, because commands are waiting for the transfer.
   void endTurn(long now) {
     observeLeader(now);
     if ((rank() > 0 && rollout.successors().isEmpty()) || now < nextUrgentAttempt) {
@@ -190,18 +190,18 @@ public final class LeaderPlacement {
       offer(peer -> outranks(peer) && successors.isReady(peer), MAX_URGENT_BACKOFF, now);
     }
     // After a whole tick, the previous leader has reported whether an operator chose this node.
-    if (ticksInTerm > 0 && term == raft.hardState().term()) {
+    if (!rollout.followsTransfer() || (ticksInTerm > 0 && term == raft.hardState().term())) {
       offer(
           peer -> rollout.successors().contains(peer.id()) && successors.isReady(peer),
-          LeadershipBackoff.MAX_DELAY,
+          rollout.holds() ? SECOND : LeadershipBackoff.MAX_DELAY,
           now);
     }
   }
 
   /// Whether priorities and drains leave the choice between a peer and this node to the release.
-  boolean permitsRolloutTo(int peer) {
+  boolean permitsRolloutTo(int peer, boolean overridesPriority) {
     return successors.lastRank(peer)
-        >= Math.clamp(rank(), 0, rollout.lacksIndex(self) ? 1 : Integer.MAX_VALUE);
+        >= Math.clamp(rank(), 0, overridesPriority ? 1 : Integer.MAX_VALUE);
   }
 
   private boolean outranks(PeerProgress peer) {

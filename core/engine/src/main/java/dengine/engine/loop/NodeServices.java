@@ -92,7 +92,17 @@ public final class NodeServices implements ServiceSupport {
 
   @Override
   public void describeRelease(ServiceRelease release) {
-    loop.replicas().rollout().describe(release);
+    loop.run(() -> loop.replicas().describeRelease(release));
+  }
+
+  @Override
+  public boolean mayServe(long term) {
+    return loop.replicas().rollout().mayServe(term);
+  }
+
+  @Override
+  public void onServing(Runnable listener) {
+    loop.replicas().rollout().onServing(listener);
   }
 
   @Override

@@ -19,10 +19,11 @@ final class ReleaseWarnings {
     ENDS_ROLLBACK(
         "leadership stays, because you cannot roll back once the newer release has led; to move"
             + " it, run 'dengine transfer NODE'"),
-    OUTRANKED("leadership stays, because the newer nodes are drained or have a lower priority"),
+    OUTRANKED("leadership stays, because the other nodes are drained or have a lower priority"),
     AWAITS_INDEX("leadership stays until the indexes of the newer release are ready"),
     MINORITY("leadership moves once a majority of the voters runs the newer release"),
-    MOVING("leadership moves as soon as a newer node can take over");
+    DIFFERENT("leadership stays until a majority of the voters runs another release"),
+    MOVING("leadership moves as soon as a node with another release can take over");
 
     private final String text;
 

@@ -7,6 +7,7 @@ import dengine.engine.ReplicaStatus;
 import dengine.engine.ReplicaStatus.State;
 import dengine.engine.application.ApplicationCode;
 import dengine.engine.application.DivergenceListener;
+import dengine.engine.application.ServiceRelease;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.LeadershipTransfer;
 import dengine.engine.identity.OwnDisk;
@@ -246,6 +247,14 @@ public final class ReplicaCoordinator {
     divergences.add(listener);
   }
 
+  void describeRelease(ServiceRelease release) {
+    boolean isNews = rollout.describe(release);
+    rollout.update(placement::permitsRolloutTo, now());
+    if (isNews) {
+      raft.membership().members().forEach(this::sendReport);
+    }
+  }
+
   Rollout rollout() {
     return rollout;
   }
@@ -336,6 +345,8 @@ public final class ReplicaCoordinator {
         repair.offered(from, offer);
         return true;
       }
+      case Event.Received(int unused, Message.CampaignNow(long term)) ->
+          rollout.askedToCampaign(term);
       case Event.SnapshotFetched(SnapshotPoint point) -> {
         if (comparesDigests) {
           int sender = loop.components().snapshots().transfers().lastSender();
@@ -492,10 +503,8 @@ public final class ReplicaCoordinator {
     placement.endTurn(now);
     time.endTurn();
     boolean turnChanged = updateSnapshotTurn(now);
-    boolean releaseChanged = rollout.adoptOwnRelease();
     boolean changed =
         versions.endsReplay()
-            || releaseChanged
             || own.health() != announced
             || repair.neededIndex() != announcedNeed
             || declinesToLead() != announcedDrain;

@@ -7,17 +7,33 @@ import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.PeerReports;
 import dengine.engine.replica.ReleaseReport;
 import dengine.raft.Raft;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
-/// Decides which voters should lead instead of this node because of their release of the
-/// application. [LeaderPlacement] makes the transfer. Followers keep the decision up to date too,
-/// so that it holds from the first command of their term. Owned by the event loop, unless a method
-/// says otherwise.
+/// Decides whether this node should lead, given the members' releases of the application. Only the
+/// leader runs handlers, but elections ignore releases. So the winner may lack a command that most
+/// nodes send, or store rows that they cannot read. [ReleaseRule] says who should replace it, and
+/// [LeaderPlacement] makes the transfer. In each term, a node goes through these states:
+///
+/// 1. *Following:* it keeps the decision up to date, so that a failover need not wait for it.
+/// 2. *Holding:* it leads, but runs no handler, because it should be replaced or cannot tell yet.
+///    Callers retry as in an election. Most leaders skip this state.
+/// 3. *Serving:* it runs handlers until its term ends, even while it transfers the leadership.
+///
+/// Holding is limited in time, so that a failed transfer causes no outage. An operator's choice
+/// overrides the rule. Raft's safety depends on none of this.
+///
+/// For example, node 2 of three gets a release that replaces a command. If it wins an election, it
+/// holds, and transfers the leadership to node 1. Once node 3 has that release too, node 1 makes
+/// way for one of them, and tells them to retry their new command meanwhile.
+///
+/// Owned by the event loop, unless a method says otherwise.
 final class Rollout {
 
   /// If a transfer takes longer, callers are told again why the leader cannot run their commands.
@@ -26,11 +42,36 @@ final class Rollout {
   /// When a build ends, a peer may notice that a moment before the leader does.
   private static final long STAND_IN_NANOS = 500_000_000;
 
+  private static final long MAX_HOLD_NANOS = 3_000_000_000L;
+
+  /// A conversion cannot be undone, so it is worth a longer wait.
+  private static final long MAX_CONVERSION_HOLD_NANOS = 10_000_000_000L;
+
+  /// Whether drains and priorities permit a transfer.
+  @FunctionalInterface
+  interface Permission {
+    /// @param overridesPriority whether any priority above 0 is enough
+    boolean permits(int peer, boolean overridesPriority);
+  }
+
   private final int self;
   private final Raft raft;
   private final MemberReleases releases;
 
   private List<Integer> successors = List.of();
+
+  /// The voters that would have to pass the leadership on.
+  private List<Integer> unsuitable = List.of();
+
+  /// The last term that another leader has transferred to this node.
+  private long transferredTerm;
+
+  /// The voters that have been down since that transfer. If their releases counted, two nodes that
+  /// remember different ones could pass the leadership back and forth.
+  private final Set<Integer> disputed = new HashSet<>();
+
+  private long leadingTerm;
+  private long leadingSince;
   private long waitingSince;
   private boolean isVoterStarting;
   private long startingSince;
@@ -44,14 +85,15 @@ final class Rollout {
   /// The last term for which an operator has chosen this node.
   private long chosenTerm;
 
-  /// Whether a voter has had a newer release ever since that choice. Otherwise the choice was not
-  /// about this rollout, and one transfer would disable all later ones.
+  /// Whether the releases have given a reason to replace this node ever since that choice.
+  /// Otherwise the choice was not about this rollout, and would disable all later ones.
   private boolean choiceHolds;
 
-  private volatile @Nullable ServiceRelease described;
   private volatile List<Integer> settledPeers = List.of();
   private volatile Optional<List<ServiceRelease>> running = Optional.empty();
   private volatile Map<Integer, ServiceRelease> known = Map.of();
+  private volatile long servingTerm;
+  private volatile Runnable onServing = () -> {};
   private volatile boolean prevails;
   private volatile List<String> warnings = List.of();
 
@@ -59,11 +101,6 @@ final class Rollout {
     this.self = self;
     this.raft = raft;
     this.releases = new MemberReleases(self, reports);
-  }
-
-  /// Sets this node's release, from the next turn on. Any thread.
-  void describe(ServiceRelease release) {
-    described = release;
   }
 
   /// See [dengine.engine.application.ServiceSupport#mayGetNewerLeader]. Any thread.
@@ -91,19 +128,59 @@ final class Rollout {
     return known;
   }
 
-  /// Whether a peer should not lead yet in spite of its priority, because it waits for an index.
-  boolean awaitsIndex(int peer) {
+  /// See [dengine.engine.application.ServiceSupport#mayServe]. Any thread.
+  boolean mayServe(long term) {
+    return term == servingTerm;
+  }
+
+  /// Any thread.
+  void onServing(Runnable listener) {
+    onServing = listener;
+  }
+
+  /// Whether this node runs no handlers in the current term so far.
+  boolean holds() {
+    return !mayServe(raft.hardState().term());
+  }
+
+  /// The leader of a term asks this node to take over.
+  void askedToCampaign(long term) {
+    if (term >= raft.hardState().term()) {
+      transferredTerm = term + 1;
+      disputed.addAll(raft.membership().voters());
+      disputed.removeIf(this::isRunning);
+    }
+  }
+
+  /// Whether the current term began with a transfer to this node, rather than a failover.
+  boolean followsTransfer() {
+    return transferredTerm == raft.hardState().term();
+  }
+
+  private boolean isRunning(int member) {
+    return member == self || releases.isCurrent(member);
+  }
+
+  /// Whether a peer's release lets it take over because of its priority.
+  boolean accepts(int peer) {
+    return !isUnsuitable(peer) && !(hasServices() && releases.isStarting(peer));
+  }
+
+  private boolean isUnsuitable(int peer) {
+    return unsuitable.contains(peer) || awaitsIndex(peer);
+  }
+
+  private boolean awaitsIndex(int peer) {
     return lacksIndex(peer) && !lacksIndex(self);
   }
 
-  boolean lacksIndex(int member) {
+  private boolean lacksIndex(int member) {
     return releases.is(member, Trait.LACKS_INDEX);
   }
 
-  /// Adopts what [#describe] has set, and returns whether the peers should be told at once.
-  boolean adoptOwnRelease() {
-    ServiceRelease own = described;
-    if (own == null || own.hash() == releases.hashOf(self)) {
+  /// Sets this node's release, and returns whether the peers should be told at once.
+  boolean describe(ServiceRelease own) {
+    if (own.hash() == releases.hashOf(self)) {
       return false;
     }
     releases.setOwn(own);
@@ -159,8 +236,15 @@ final class Rollout {
 
   /// Orders the targets of a transfer that happens for any reason; higher is better.
   int preference(int peer) {
-    if (awaitsIndex(peer)) {
-      return Successors.UNPREPARED;
+    if (successors.contains(peer)) {
+      return 1;
+    }
+    if (isUnsuitable(peer)) {
+      boolean failsCalls =
+          awaitsIndex(peer)
+              || releases.is(peer, Trait.SERVER)
+              || releases.is(peer, Trait.INCOMPATIBLE);
+      return Successors.UNSUITABLE - (failsCalls ? 1 : 0);
     }
     if (releases.isWorseLeader(peer)) {
       return releases.is(peer, Trait.SERVER) || releases.is(peer, Trait.INCOMPATIBLE) ? -2 : -1;
@@ -168,42 +252,95 @@ final class Rollout {
     if (hasServices() && releases.isStarting(peer)) {
       return -1; // it may have been restarted with a release that ends rollbacks
     }
-    return successors.contains(peer) ? 1 : 0;
+    return 0;
   }
 
   /// Draws the conclusions from the latest reports.
-  ///
-  /// @param mayLead whether priorities and drains permit a transfer to a peer
-  void update(IntPredicate mayLead, long now) {
+  void update(Permission permission, long now) {
+    List<Integer> voters = raft.membership().voters();
+    publishReleases();
     if (releases.hashOf(self) == 0) {
+      serveUnless(voters.size() > 1, now);
       return;
     }
-    releases.retain(raft.membership());
-    List<Integer> voters = raft.membership().voters();
-    choiceHolds =
-        choiceHolds
-            && chosenTerm >= raft.hardState().term()
-            && (lacksIndex(self)
-                || voters.stream()
-                    .anyMatch(id -> releases.isNewer(id) || releases.awaitsDescription(id)));
-    prevails =
-        releases.hasMajority(self, voters) || (leads() && chosenTerm == raft.hardState().term());
     running = releases.running(raft.membership().members());
+    long term = raft.hardState().term();
+    disputed.removeIf(id -> term > transferredTerm || isRunning(id));
+    ReleaseRule rule = new ReleaseRule(releases, voters, disputed);
+    choiceHolds = choiceHolds && chosenTerm >= term && isContested(voters);
+    prevails = rule.hasMajority(self) || (leads() && chosenTerm == term);
+    unsuitable =
+        voters.stream()
+            .filter(id -> rule.replacementsFor(id).stream().anyMatch(this::isRunning))
+            .toList();
+    List<Integer> replacements = rule.replacementsFor(self);
+    List<Integer> due =
+        Stream.concat(replacements.stream(), rule.eagerToReplace(self).stream()).toList();
+    IntPredicate isOnlyEager = id -> due.contains(id) && !replacements.contains(id);
+    IntPredicate mayLead =
+        id -> permission.permits(id, !isOnlyEager.test(id) && !wouldHandBack(id));
+    chooseSuccessors(due, mayLead, now);
+    settlePeers(voters, now);
+    warnings = leads() ? ReleaseWarnings.of(self, releases, outlook(due, mayLead)) : List.of();
+    boolean cannotTellYet =
+        releases.isPrepared(self)
+            ? voters.stream().anyMatch(releases::awaitsDescription)
+            : isVoterStarting;
+    serveUnless(
+        (cannotTellYet && !prevails) || successors.stream().anyMatch(replacements::contains), now);
+  }
+
+  private void publishReleases() {
+    releases.retain(raft.membership());
     Map<Integer, ServiceRelease> settled = new TreeMap<>(releases.all());
     settled.keySet().removeIf(id -> id != self && releases.isStarting(id));
     known = settled;
-    List<Integer> due = releases.dueToLead(voters);
+  }
+
+  private boolean isContested(List<Integer> voters) {
+    return !releases.isPrepared(self)
+        || voters.stream().anyMatch(id -> hasMore(id) || releases.awaitsDescription(id));
+  }
+
+  private boolean hasMore(int peer) {
+    return releases.hasMoreThan(peer, self);
+  }
+
+  /// Whether a peer with a lower priority would return the leadership to this node.
+  private boolean wouldHandBack(int peer) {
+    return releases.putsPriorityFirst(peer) && !lacksIndex(self);
+  }
+
+  private void chooseSuccessors(List<Integer> due, IntPredicate mayLead, long now) {
     dueSince = due.isEmpty() ? Long.MAX_VALUE : Math.min(dueSince, now);
-    if (lacksIndex(self) && now - STAND_IN_NANOS < dueSince) {
-      due = List.of();
-    }
+    boolean mayBePreparedSoon =
+        !holds() && !releases.isPrepared(self) && now - STAND_IN_NANOS < dueSince;
     if (successors.isEmpty() || !leads()) {
       waitingSince = now;
     }
     successors =
-        due.stream()
-            .filter(id -> !choiceHolds && releases.isCurrent(id) && mayLead.test(id))
-            .toList();
+        choiceHolds || mayBePreparedSoon
+            ? List.of()
+            : due.stream().filter(id -> releases.isCurrent(id) && mayLead.test(id)).toList();
+  }
+
+  private void serveUnless(boolean shouldHold, long now) {
+    if (!raft.leadsAndHasCaughtUp() || !holds()) {
+      return;
+    }
+    if (leadingTerm != raft.hardState().term()) {
+      leadingTerm = raft.hardState().term();
+      leadingSince = now;
+    }
+    boolean mayConvert = releases.hashOf(self) == 0 || releases.is(self, Trait.ENDS_ROLLBACK);
+    long limit = mayConvert ? MAX_CONVERSION_HOLD_NANOS : MAX_HOLD_NANOS;
+    if (!shouldHold || now - leadingSince >= limit) {
+      servingTerm = leadingTerm;
+      onServing.run();
+    }
+  }
+
+  private void settlePeers(List<Integer> voters, long now) {
     // A voter can be ready just before its release is known, and that may complete the majority.
     boolean wasStarting = isVoterStarting;
     isVoterStarting = voters.stream().anyMatch(releases::isStarting);
@@ -213,30 +350,36 @@ final class Rollout {
             || (isVoterStarting && now - startingSince < MAX_WAIT_NANOS);
     settledPeers =
         raft.membership().members().stream()
-            .filter(id -> releases.isCurrent(id) && !(isImminent && releases.isNewer(id)))
+            .filter(id -> releases.isCurrent(id) && !(isImminent && hasMore(id)))
             .toList();
-    warnings = leads() ? ReleaseWarnings.of(self, releases, outlook(due, mayLead)) : List.of();
   }
 
   private ReleaseWarnings.Outlook outlook(List<Integer> due, IntPredicate mayLead) {
-    List<Integer> newer = raft.membership().voters().stream().filter(releases::isNewer).toList();
-    if (newer.isEmpty()) {
+    List<Integer> newer = raft.membership().voters().stream().filter(this::hasMore).toList();
+    if (newer.isEmpty() && due.isEmpty()) {
       return ReleaseWarnings.Outlook.NONE_NEWER;
     }
     if (choiceHolds) {
       return ReleaseWarnings.Outlook.CHOSEN;
     }
+    if (!due.isEmpty()) {
+      return due.stream().anyMatch(mayLead::test)
+          ? ReleaseWarnings.Outlook.MOVING
+          : ReleaseWarnings.Outlook.OUTRANKED;
+    }
     if (newer.stream().allMatch(this::awaitsIndex)) {
       return ReleaseWarnings.Outlook.AWAITS_INDEX;
     }
-    if (newer.stream().allMatch(releases::isWorseLeader)) {
+    if (newer.stream().noneMatch(releases::isPrepared)) {
       return newer.stream().anyMatch(id -> releases.is(id, Trait.ENDS_ROLLBACK))
           ? ReleaseWarnings.Outlook.ENDS_ROLLBACK
           : ReleaseWarnings.Outlook.NONE_NEWER;
     }
-    if ((due.isEmpty() ? newer : due).stream().noneMatch(mayLead::test)) {
+    if (newer.stream().noneMatch(mayLead::test)) {
       return ReleaseWarnings.Outlook.OUTRANKED;
     }
-    return due.isEmpty() ? ReleaseWarnings.Outlook.MINORITY : ReleaseWarnings.Outlook.MOVING;
+    return newer.stream().anyMatch(releases::isNewer)
+        ? ReleaseWarnings.Outlook.MINORITY
+        : ReleaseWarnings.Outlook.DIFFERENT;
   }
 }

@@ -22,8 +22,8 @@ final class Successors {
   /// The rank of a node that is drained or stopping, which is below every priority.
   static final int DRAINED = -1;
 
-  /// The preference for a peer that waits for an index. It outweighs the peer's priority.
-  static final int UNPREPARED = -3;
+  /// A preference of at most this outweighs the priority: the peer would have to hand over again.
+  static final int UNSUITABLE = -3;
 
   private final long electionNanos;
   private final Raft raft;
@@ -110,7 +110,7 @@ final class Successors {
             Comparator.comparing(this::isReady)
                 .thenComparing(this::isHealthy)
                 .thenComparing(this::isDependable)
-                .thenComparing(peer -> byRelease.applyAsInt(peer.id()) != UNPREPARED)
+                .thenComparing(peer -> byRelease.applyAsInt(peer.id()) > UNSUITABLE)
                 .thenComparingInt(peer -> rank(peer.id()))
                 .thenComparingInt(peer -> byRelease.applyAsInt(peer.id()))
                 .thenComparingLong(PeerProgress::match)

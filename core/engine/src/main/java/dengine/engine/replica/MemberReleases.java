@@ -114,38 +114,29 @@ public final class MemberReleases {
   /// Whether something that works under this node would not work, or could not be undone, if the
   /// peer led instead.
   public boolean isWorseLeader(int peer) {
-    return is(peer, Trait.ENDS_ROLLBACK)
-        || is(peer, Trait.LACKS_INDEX)
-        || is(peer, Trait.INCOMPATIBLE)
-        || runs(peer, its -> runs(self, own -> !its.covers(own)));
+    return !isPrepared(peer) || hasMoreThan(self, peer);
   }
 
-  /// The voters whose release should lead instead of this node's. They all add to it, so a series
-  /// of transfers cannot loop. A node that lacks an index makes way instead, and is no target.
-  public List<Integer> dueToLead(List<Integer> voters) {
-    if (is(self, Trait.LACKS_INDEX)) {
-      return voters.stream().filter(this::canStandIn).toList();
-    }
-    List<Integer> newer = voters.stream().filter(id -> isNewer(id) && !isWorseLeader(id)).toList();
-    List<Integer> due =
-        newer.stream().filter(id -> is(id, Trait.EAGER) || hasMajority(id, voters)).toList();
-    // Any application is better than a server, under which no command runs at all.
-    return is(self, Trait.SERVER) && due.stream().noneMatch(this::isCurrent) ? newer : due;
+  /// Whether a member could run all its handlers, and would not end rollbacks by doing so.
+  public boolean isPrepared(int member) {
+    return !is(member, Trait.ENDS_ROLLBACK)
+        && !is(member, Trait.LACKS_INDEX)
+        && !is(member, Trait.INCOMPATIBLE);
   }
 
-  /// Whether a peer runs this node's services, and has all that its own release needs.
-  private boolean canStandIn(int peer) {
-    if (of(peer).isEmpty()) {
-      return isCurrent(peer); // it runs 0.5.0, which has no indexes
-    }
-    ServiceRelease own = of(self).orElseThrow();
-    return runs(
-        peer,
-        its ->
-            its.services().containsAll(own.services())
-                && !its.is(Trait.LACKS_INDEX)
-                && !its.is(Trait.INCOMPATIBLE)
-                && !its.is(Trait.ENDS_ROLLBACK));
+  /// Whether a member's release is known to have everything that another's has.
+  public boolean covers(int member, int other) {
+    return runs(member, its -> runs(other, its::covers));
+  }
+
+  /// Whether a member's release is known to have something that another's lacks.
+  public boolean hasMoreThan(int member, int other) {
+    return runs(member, its -> runs(other, theirs -> !theirs.covers(its)));
+  }
+
+  /// Whether a peer runs d-engine 0.6.0 or earlier, where a priority outweighs the release.
+  public boolean putsPriorityFirst(int peer) {
+    return reports.last(peer).filter(it -> it.release().matches("0\\.[0-6]\\..*")).isPresent();
   }
 
   /// The releases of the running members; empty while that of one is not known.
@@ -155,12 +146,5 @@ public final class MemberReleases {
     return up.stream().allMatch(id -> id == self || isCurrent(id))
         ? Optional.of(up.stream().flatMap(id -> of(id).stream()).toList())
         : Optional.empty();
-  }
-
-  /// Whether most voters, not counting servers, have all that a member's known release has.
-  public boolean hasMajority(int member, List<Integer> voters) {
-    ServiceRelease release = of(member).orElseThrow();
-    return 2 * voters.stream().filter(id -> runs(id, its -> its.covers(release))).count()
-        > voters.stream().filter(id -> !is(id, Trait.SERVER)).count();
   }
 }

@@ -8,11 +8,15 @@ import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Node;
 import dengine.engine.spi.Placement;
+import dengine.engine.spi.Transport;
 import dengine.machine.Cell;
 import dengine.machine.Service;
+import dengine.raft.Message;
 import dengine.server.config.ServerConfig;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -46,6 +50,7 @@ final class RolloutCluster extends ScriptedCluster {
 
   // The settings of the nodes that start from now on.
   boolean isEager;
+  boolean losesTransfers;
   int priority = 1;
 
   private final Map<Integer, List<Service<?, ?>>> releases = new HashMap<>();
@@ -79,13 +84,28 @@ final class RolloutCluster extends ScriptedCluster {
             .customize(unused -> config)
             .placement(new Placement(priority, ""))
             .storage(parts.storage())
-            .transport(parts.transport())
+            .transport(losesTransfers ? withoutTransfers(parts.transport()) : parts.transport())
             .clock(parts.process())
             .execution(parts.process())
             .random(random)
             .addedByOthers();
     releases.getOrDefault(parts.id(), List.of(OLD)).forEach(builder::service);
     return new Deployment.Running(builder.start());
+  }
+
+  private static Transport withoutTransfers(Transport real) {
+    InvocationHandler filter =
+        (proxy, method, arguments) ->
+            switch (method.getName()) {
+              case "sendAll" -> InvocationHandler.invokeDefault(proxy, method, arguments);
+              case "send" ->
+                  arguments[1] instanceof Message.CampaignNow
+                      ? null
+                      : method.invoke(real, arguments);
+              default -> method.invoke(real, arguments);
+            };
+    Class<?>[] types = {Transport.class};
+    return (Transport) Proxy.newProxyInstance(Transport.class.getClassLoader(), types, filter);
   }
 
   /// Restarts a node gracefully with these services, and returns as soon as it has caught up.

@@ -118,20 +118,25 @@ final class RolloutSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   @Tag("medium")
-  void aReleaseThatAlsoRemovesACommandDoesNotTakeOver(long seed) {
+  void aReleaseThatAlsoRemovesACommandLeadsWithAMajority(long seed) {
     var cluster = new RolloutCluster(seed);
 
     cluster.deploy(2, WITHOUT_ADD);
+    assertThat(cluster.stableLeader()).isOne();
+    assertThat(cluster.warnings()).contains("until a majority of the voters runs another release");
+
     cluster.deploy(3, WITHOUT_ADD);
 
-    assertThat(cluster.stableLeader()).isOne();
-    assertThat(cluster.warnings()).contains("no voter's release is newer");
+    assertThat(cluster.submit(3, WITHOUT_ADD, new Reset())).isCompleted();
+    int leader = cluster.stableLeader();
+    cluster.deploy(5 - leader, OLD);
+    assertThat(cluster.submit(1, OLD, new Add())).isCompletedWithValue(1L);
   }
 
   @ParameterizedTest
   @MethodSource("seeds")
   @Tag("medium")
-  void prioritiesAndDrainsOutrankTheRelease(long seed) {
+  void drainsAndPriorityZeroOutrankTheRelease(long seed) {
     var cluster = new RolloutCluster(seed);
     cluster.deploy(2, NEW);
     cluster.finish(cluster.node(2).drain(true, false));
