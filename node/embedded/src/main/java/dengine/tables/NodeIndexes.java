@@ -7,6 +7,7 @@ import dengine.engine.Node;
 import dengine.engine.application.ServiceRelease;
 import dengine.engine.spi.StorageException;
 import dengine.machine.service.Outcome;
+import dengine.tables.index.DeclaredIndex;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.index.IndexSpec;
 import dengine.tables.query.Queries;
@@ -18,6 +19,7 @@ import dengine.tables.state.StoredRows;
 import dengine.tables.upkeep.IndexHost;
 import dengine.tables.upkeep.IndexKeeper;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -109,6 +111,26 @@ final class NodeIndexes implements IndexHost {
   @Override
   public boolean runsPrevailingRelease() {
     return node.services().runsPrevailingRelease();
+  }
+
+  @Override
+  public boolean mostRewriteAlike(DeclaredIndex index) {
+    Map<Integer, ServiceRelease> known = node.services().memberReleases();
+    int detail = ServiceFeatures.ofRewritingAlike(service, index);
+    int lead = 0;
+    for (int voter : node.committedMembership().membership().voters()) {
+      ServiceRelease release = known.get(voter);
+      if (release == null || release.has(service)) {
+        lead += release != null && release.hasDetail(detail) ? 1 : -1;
+      }
+    }
+    return lead > 0;
+  }
+
+  @Override
+  public boolean anyRewrites(IndexSpec index) {
+    int detail = ServiceFeatures.ofRewriting(service, index);
+    return node.services().memberReleases().values().stream().anyMatch(it -> it.hasDetail(detail));
   }
 
   @Override

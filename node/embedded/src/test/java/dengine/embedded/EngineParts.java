@@ -2,6 +2,7 @@ package dengine.embedded;
 
 import dengine.tables.TableServices;
 import dengine.tables.tools.DataTools;
+import dengine.tables.tools.IndexTools;
 
 /// Gives the tests of other packages the internal parts of an engine.
 public final class EngineParts {
@@ -13,5 +14,9 @@ public final class EngineParts {
 
   public static DataTools data(EmbeddedEngine engine) {
     return engine.tools().data();
+  }
+
+  public static IndexTools indexes(EmbeddedEngine engine, String service) {
+    return engine.tools().named(service).indexes();
   }
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EngineParts;
 import dengine.kv.rows.RowBatch;
 import dengine.machine.Service;
 import dengine.machine.Table;
@@ -105,7 +106,7 @@ final class IndexesTest {
   }
 
   @Test
-  void anIndexThatRelease060HasDemotedWorksAgainAndNamesItsRows() throws Exception {
+  void anIndexThatRelease060HasDemotedWorksAgainNamesItsRowsAndCanBeRebuilt() throws Exception {
     try (var cluster = new TablesCluster(directory, 1).startAll(PLAIN)) {
       cluster.node(1).service(PLAIN).submit(new Put(0, 3, "u"));
       cluster.node(1).service(PLAIN).submit(new Rename(77, "u1"));
@@ -121,6 +122,10 @@ final class IndexesTest {
       var index = IndexReference.newBuilder().setTable("names").setId(1).build();
       assertThat(inspector.indexProblems(index, TablesCluster.PATIENCE).get().getExamplesList())
           .containsExactly("the rows 1 and 77 have the same value");
+
+      var tools = EngineParts.indexes(upgraded, "users");
+      assertThat(tools.drop(BY_NAME.name(), 1, true, TablesCluster.PATIENCE).get()).isTrue();
+      assertThat(upgraded.service(INDEXED).read(IndexesTest::count)).isEqualTo(4);
     }
   }
 

@@ -41,16 +41,20 @@ public final class ServiceRelease {
           Trait.SERVER, Trait.EAGER, Trait.ENDS_ROLLBACK, Trait.INCOMPATIBLE, Trait.LACKS_INDEX);
 
   private final SortedMap<String, int[]> services;
+  private final int[] details;
   private final byte[] encoded;
   private final long hash;
   private final String name;
 
   /// @param services the features of each in ascending order
-  private ServiceRelease(SortedMap<String, int[]> services, byte[] encoded) {
+  /// @param end where the services end in `encoded`
+  private ServiceRelease(
+      SortedMap<String, int[]> services, int[] details, byte[] encoded, int end) {
+    this.details = details;
     this.services = services;
     this.encoded = encoded;
     this.hash = hashOf(encoded);
-    this.name = "%08x".formatted((int) hashOf(Arrays.copyOfRange(encoded, 1, encoded.length)));
+    this.name = "%08x".formatted((int) hashOf(Arrays.copyOfRange(encoded, 1, end)));
   }
 
   /// Never 0, because the variant of the UUID sets the highest bit.
@@ -60,6 +64,12 @@ public final class ServiceRelease {
 
   /// Describes a release by the features of each of its services.
   public static ServiceRelease of(Map<String, Set<Integer>> features, Collection<Trait> traits) {
+    return of(features, traits, Set.of());
+  }
+
+  /// The same with *details*: hashes that neither name the release nor make it newer than another.
+  public static ServiceRelease of(
+      Map<String, Set<Integer>> features, Collection<Trait> traits, Set<Integer> details) {
     SortedMap<String, int[]> services = new TreeMap<>();
     features.forEach(
         (name, all) -> services.put(name, all.stream().mapToInt(it -> it).sorted().toArray()));
@@ -67,7 +77,8 @@ public final class ServiceRelease {
         services.entrySet().stream()
             .mapToInt(it -> 8 + utf8(it.getKey()).length + 4 * it.getValue().length)
             .sum();
-    ByteBuffer out = ByteBuffer.allocate(5 + bytes);
+    ByteBuffer out =
+        ByteBuffer.allocate(5 + bytes + (details.isEmpty() ? 0 : 4 + 4 * details.size()));
     out.put((byte) traits.stream().distinct().mapToInt(ServiceRelease::bit).sum());
     out.putInt(services.size());
     services.forEach(
@@ -76,7 +87,12 @@ public final class ServiceRelease {
           out.putInt(all.length);
           Arrays.stream(all).forEach(out::putInt);
         });
-    return new ServiceRelease(services, out.array());
+    int[] sorted = details.stream().mapToInt(it -> it).sorted().toArray();
+    if (sorted.length > 0) {
+      out.putInt(sorted.length);
+      Arrays.stream(sorted).forEach(out::putInt);
+    }
+    return new ServiceRelease(services, sorted, out.array(), 5 + bytes);
   }
 
   private static byte[] utf8(String text) {
@@ -96,15 +112,21 @@ public final class ServiceRelease {
       for (int left = count(in, 8); left > 0; left--) {
         byte[] name = new byte[count(in, 1)];
         in.get(name);
-        int[] features = new int[count(in, 4)];
-        Arrays.setAll(features, unused -> in.getInt());
-        Arrays.sort(features);
-        services.put(new String(name, StandardCharsets.UTF_8), features);
+        services.put(new String(name, StandardCharsets.UTF_8), hashes(in));
       }
+      int end = in.position();
+      int[] details = in.remaining() < Integer.BYTES ? new int[0] : hashes(in);
+      return Optional.of(new ServiceRelease(services, details, bytes.clone(), end));
     } catch (BufferUnderflowException truncated) {
       return Optional.empty();
     }
-    return Optional.of(new ServiceRelease(services, bytes.clone()));
+  }
+
+  private static int[] hashes(ByteBuffer in) {
+    int[] hashes = new int[count(in, 4)];
+    Arrays.setAll(hashes, unused -> in.getInt());
+    Arrays.sort(hashes);
+    return hashes;
   }
 
   private static int count(ByteBuffer in, int bytesEach) {
@@ -160,6 +182,10 @@ public final class ServiceRelease {
       found += own[i] == features[found] ? 1 : 0;
     }
     return found == features.length;
+  }
+
+  public boolean hasDetail(int detail) {
+    return Arrays.binarySearch(details, detail) >= 0;
   }
 
   /// Whether a service has too many features to list them, and has a single hash instead.

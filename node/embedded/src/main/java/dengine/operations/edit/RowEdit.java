@@ -11,6 +11,7 @@ import dengine.tables.state.CallIndexes;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexKeys;
 import dengine.tables.state.Keys;
+import dengine.tables.state.Substitutes;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
@@ -142,7 +143,7 @@ final class RowEdit {
     byte[] holder = row.isUnchanged() ? null : call.holderOf(index, tuple);
     return holder == null
             || Arrays.equals(holder, row.key())
-            || RowValues.of(index.spec(), row.key(), row.old()).has(tuple)
+            || Substitutes.indexed(call.rows(), index, row.key(), row.old()).has(tuple)
         ? null
         : holder;
   }

@@ -11,9 +11,11 @@ import java.util.List;
 /// each request may be repeated.
 public sealed interface IndexRequest {
   /// Starts a build, unless the index exists.
-  record Build(IndexSpec spec) implements IndexRequest {}
+  ///
+  /// @param isRebuild whether the sender has been using the index; release 0.6.0 ignores this
+  record Build(IndexSpec spec, boolean isRebuild) implements IndexRequest {}
 
-  /// Makes a built index ready, unless it has problems and is not inherited.
+  /// Makes a built index ready, unless it has problems and is new.
   record Publish(int id) implements IndexRequest {}
 
   /// Records that the [writer][StoredIndex.Writer] of this epoch reads all rows as they are stored.
@@ -39,9 +41,10 @@ public sealed interface IndexRequest {
   /// Writes `kind:1`, and then the components.
   default void write(DataOutputStream out) throws IOException {
     switch (this) {
-      case Build(IndexSpec spec) -> {
+      case Build(IndexSpec spec, boolean isRebuild) -> {
         out.writeByte(1);
         spec.write(out);
+        out.writeBoolean(isRebuild);
       }
       case Publish(int id) -> begin(2, id, out);
       case Confirm(int id, long since) -> {
@@ -79,7 +82,7 @@ public sealed interface IndexRequest {
   /// Reads what [#write] has written.
   static IndexRequest read(DataInputStream in) throws IOException {
     return switch (in.readByte()) {
-      case 1 -> new Build(IndexSpec.read(in));
+      case 1 -> new Build(IndexSpec.read(in), in.read() == 1);
       case 2 -> new Publish(in.readInt());
       case 3 -> new Confirm(in.readInt(), in.readLong());
       case 4 -> new Rewrite(in.readInt(), in.readLong(), replacements(in));

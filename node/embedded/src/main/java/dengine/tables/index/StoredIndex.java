@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 public record StoredIndex(int id, IndexSpec spec, Phase phase, Writer writer, Set<Flag> flags) {
   /// What release 0.6.0 does not record. It drops the flags when it writes the catalog.
   public enum Flag {
-    /// That release has left the index [Built], possibly after it had been [Ready].
+    /// It may have been [Ready] before: it is being rebuilt, or that release has left it [Built].
     INHERITED(1),
     /// It is [Ready], and some rows conflict or do not fit. That release could not maintain such an
     /// index, so the phase is stored as [Built].
@@ -98,6 +98,11 @@ public record StoredIndex(int id, IndexSpec spec, Phase phase, Writer writer, Se
 
   public boolean isReady() {
     return phase instanceof Ready;
+  }
+
+  /// Whether it is certain that no release has used it yet.
+  public boolean isNew() {
+    return !isReady() && !is(Flag.INHERITED);
   }
 
   public boolean hasSubstitutes() {

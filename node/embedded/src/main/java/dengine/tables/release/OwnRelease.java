@@ -24,6 +24,7 @@ public final class OwnRelease {
   private record Checked(byte @Nullable [] schema, Set<Trait> ofIndexes, Set<Trait> traits) {}
 
   private final Map<String, Set<Integer>> features;
+  private final Set<Integer> details;
   private final Set<Trait> configured;
   private final Consumer<ServiceRelease> publish;
   private final Map<String, Checked> checked = new HashMap<>();
@@ -32,6 +33,7 @@ public final class OwnRelease {
   public OwnRelease(
       List<Definition<?, ?>> services, Set<Trait> configured, Consumer<ServiceRelease> publish) {
     this.features = ServiceFeatures.of(services);
+    this.details = ServiceFeatures.detailsOf(services);
     this.configured = configured;
     this.publish = publish;
     publishIfComplete();
@@ -67,7 +69,7 @@ public final class OwnRelease {
       Set<Trait> traits = new HashSet<>(configured);
       checked.values().forEach(service -> traits.addAll(service.traits));
       checked.values().forEach(service -> traits.addAll(service.ofIndexes));
-      publish.accept(ServiceRelease.of(features, traits));
+      publish.accept(ServiceRelease.of(features, traits, details));
     }
   }
 }

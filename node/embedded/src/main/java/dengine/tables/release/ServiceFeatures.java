@@ -3,6 +3,7 @@ package dengine.tables.release;
 import dengine.engine.application.ServiceRelease;
 import dengine.json.SchemaPaths;
 import dengine.json.TypeGraph;
+import dengine.tables.index.DeclaredIndex;
 import dengine.tables.index.IndexSpec;
 import dengine.tables.runner.Definition;
 import dengine.tables.schema.Schema;
@@ -66,6 +67,29 @@ public final class ServiceFeatures {
   /// The feature of a release that declares an index.
   public static int of(IndexSpec index) {
     return hash("index", index.signature());
+  }
+
+  /// The detail of a release that rewrites rows for an index.
+  public static int ofRewriting(String service, IndexSpec index) {
+    return hash("rewrites/" + service, index.signature());
+  }
+
+  /// The detail of a release that does so with the same row classes as this one.
+  public static int ofRewritingAlike(String service, DeclaredIndex index) {
+    return hash("rewrites/" + service + "/" + index.code(), index.spec().signature());
+  }
+
+  static Set<Integer> detailsOf(List<Definition<?, ?>> services) {
+    Set<Integer> details = new HashSet<>();
+    for (Definition<?, ?> service : services) {
+      for (DeclaredIndex index : service.state().indexes().all()) {
+        if (index.parts().rewritesRows()) {
+          details.add(ofRewriting(service.name(), index.spec()));
+          details.add(ofRewritingAlike(service.name(), index));
+        }
+      }
+    }
+    return details;
   }
 
   /// Whether a release may have a table or a cell.

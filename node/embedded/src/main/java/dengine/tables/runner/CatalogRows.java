@@ -109,8 +109,12 @@ final class CatalogRows {
   /// obsolete has no effect.
   Optional<String> apply(IndexRequest request, SpaceAccount.Share space) {
     switch (request) {
-      case IndexRequest.Build(IndexSpec spec) -> {
-        return build(spec, space);
+      case IndexRequest.Build(IndexSpec spec, boolean isRebuild) -> {
+        Optional<String> refusal = build(spec, space);
+        if (isRebuild && catalog.find(spec) instanceof StoredIndex index && !index.isReady()) {
+          update(index.with(Flag.INHERITED, true));
+        }
+        return refusal;
       }
       case IndexRequest.Rewrite rewrite -> {
         return find(rewrite.id())
@@ -125,7 +129,7 @@ final class CatalogRows {
       case IndexRequest.Publish(int id) ->
           find(id)
               .filter(it -> it.phase() instanceof StoredIndex.Built)
-              .filter(it -> sizeOf(it).problems() == 0 || it.is(Flag.INHERITED))
+              .filter(it -> sizeOf(it).problems() == 0 || !it.isNew())
               .ifPresent(this::makeReady);
       case IndexRequest.Confirm(int id, long since) ->
           find(id)
@@ -190,7 +194,7 @@ final class CatalogRows {
     boolean isSendersOwn =
         gate.declared().find(index.spec()) == null
             || (request.code() == index.writer().code()
-                && (!index.isReady() || index.hasSubstitutes()));
+                && (index.isNew() || index.hasSubstitutes()));
     if (!isSendersOwn && !onlyRemoves) {
       return Optional.of("another release uses the index");
     }

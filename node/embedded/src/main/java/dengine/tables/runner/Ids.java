@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 
 /// Issues the values of `Context.index`, which always increase, and never equal one of the
 /// [KeyNumbers] of an operator's edit. Owned by the runner.
@@ -96,12 +97,12 @@ final class Ids {
     var encoded = new ByteArrayOutputStream();
     KeyKind.INTEGER.write(last(), encoded);
     String integer = encoded.toString(StandardCharsets.ISO_8859_1);
-    String digits = Long.toString(last());
+    Pattern digits = Pattern.compile("(?<!\\d)0*" + last() + "(?!\\d)");
     for (Write write : writes) {
       String key = new String(write.key, StandardCharsets.ISO_8859_1);
       if (write.key[0] == Keys.ROW
           && write.value != null
-          && (key.contains(integer) || key.contains(digits))
+          && (key.contains(integer) || digits.matcher(key).find())
           && rows.layer.get(write.key) != null) {
         return true;
       }

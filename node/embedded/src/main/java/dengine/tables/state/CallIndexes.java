@@ -81,7 +81,7 @@ public final class CallIndexes {
     String table = index.spec().table();
     List<IndexChange> changes = changes(table, row.key(), row.old(), row.value());
     boolean stays =
-        changes.stream().anyMatch(it -> it.index.isReady() && (it.addsConflict || it.addsMisfit));
+        changes.stream().anyMatch(it -> !it.index.isNew() && (it.addsConflict || it.addsMisfit));
     if (!stays) {
       rows.write(Keys.concat(Keys.rowsOf(table), row.key()), row.old(), row.value(), null, changes);
     }
@@ -119,7 +119,7 @@ public final class CallIndexes {
   }
 
   private boolean binds(StoredIndex index) {
-    return (index.isReady() && !index.hasSubstitutes()) || declared().find(index.spec()) != null;
+    return index.isReady() || declared().find(index.spec()) != null;
   }
 
   /// Whether two forms of a row have the same entries in all indexes of its table.
@@ -166,14 +166,14 @@ public final class CallIndexes {
         .marked(keeps, isPending);
   }
 
-  /// A problem that is not the writer's fault is only recorded in the index. That includes those of
-  /// a release whose values the index replaces with substitutes.
+  /// A problem that is not the writer's fault is only recorded in the index. That includes a
+  /// conflict with another release's substitute.
   private void requireValid(IndexChange change, byte[] key) {
     IndexSpec spec = change.index.spec();
     String misfit = change.addsMisfit ? change.values.misfit() : null;
-    if ((misfit == null && !change.addsConflict)
-        || change.values.isForeign()
-        || !binds(change.index)) {
+    boolean conflicts =
+        change.addsStoredConflict || (change.addsConflict && declared().find(spec) != null);
+    if ((misfit == null && !conflicts) || change.values.isForeign() || !binds(change.index)) {
       return;
     }
     if (misfit == null) {

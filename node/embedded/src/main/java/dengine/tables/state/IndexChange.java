@@ -19,6 +19,9 @@ final class IndexChange {
   boolean addsConflict;
   final boolean addsMisfit;
 
+  /// Whether it conflicts with a row that has no substitute.
+  boolean addsStoredConflict;
+
   private final CallRows rows;
   private final byte[] key;
 
@@ -65,10 +68,12 @@ final class IndexChange {
       return;
     }
     byte[] entry = IndexKeys.of(index.id(), IndexKeys.ENTRY, tuple, IndexKeys.NOTHING);
-    if (rows.get(entry) == null) {
+    byte[] holder = rows.get(entry);
+    if (holder == null) {
       write(entry, null, key);
     } else {
       addsConflict = true;
+      addsStoredConflict |= Substitutes.get(rows, index, IndexKeys.SUBSTITUTE, holder) == null;
       mark(IndexKeys.CONFLICT, tuple, true);
     }
   }

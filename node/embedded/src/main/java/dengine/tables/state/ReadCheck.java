@@ -74,7 +74,10 @@ public record ReadCheck(List<IndexRequest.Replacement> suspects, byte @Nullable 
               && Substitutes.get(rows, stored, IndexKeys.SUBSTITUTE, key) != null;
       if (scope.onlyPending || losesSubstitute || differs(rows, stored, key, row, read)) {
         if (scope.remedy == Remedy.REWRITE && !Arrays.equals(row, read)) {
-          read = withUnknownComponents(index.table().rows(), row);
+          read =
+              index.spec().isSameIn(row, read)
+                  ? row
+                  : withUnknownComponents(index.table().rows(), row);
         }
         suspects.add(new IndexRequest.Replacement(key, row, read));
         suspectBytes += key.length + Math.max(row.length, read.length);

@@ -1,6 +1,7 @@
 package dengine.tables.upkeep;
 
 import dengine.machine.service.Outcome;
+import dengine.tables.index.DeclaredIndex;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.index.IndexSpec;
 import dengine.tables.state.CallRows;
@@ -14,6 +15,12 @@ public interface IndexHost {
 
   /// Whether a majority runs this node's release, or an operator has made this node the leader.
   boolean runsPrevailingRelease();
+
+  /// Whether most voters would rewrite the rows of an index exactly as this node does.
+  boolean mostRewriteAlike(DeclaredIndex index);
+
+  /// Whether a member is known to declare an index with `rewritingRows()`.
+  boolean anyRewrites(IndexSpec index);
 
   /// Whether the releases of most members are known, and all with this service declare an index.
   boolean isDeclaredByAll(IndexSpec index);

@@ -130,28 +130,32 @@ final class IndexProgress {
       gate.accept(
           index,
           stored,
-          stored.isReady() || hasBeenUsable || gate.differencesIn(index).count() == 0);
+          isReliedOn(stored) || hasBeenUsable || gate.differencesIn(index).count() == 0);
     } else if (stored.isReady() && (refusal != null || gate.agrees(index, stored))) {
       gate.accept(index, stored, true);
     }
   }
 
-  /// Whether the index lacks nothing but its publication, if that. Release 0.6.0 demoted a ready
-  /// index for a conflict. If every member needs such an index, it is better off with the conflict.
+  /// Whether the index lacks nothing but its publication, if that.
   boolean isSound(CallRows rows, IndexCatalog catalog) {
     StoredIndex stored = catalog.find(index.spec());
     return stored != null
         && stored.isComplete()
         && gate.agrees(index, stored)
-        && (stored.isReady()
-            || rows.sizeOf(stored).problems() == 0
-            || (stored.is(StoredIndex.Flag.INHERITED) && host.isDeclaredByAll(index.spec())));
+        && (isReliedOn(stored) || rows.sizeOf(stored).problems() == 0);
+  }
+
+  /// Whether the running release needs the index, and so is better off with its problems than
+  /// without it. That includes a rebuilt index, and one that release 0.6.0 has demoted.
+  private boolean isReliedOn(StoredIndex stored) {
+    return stored.isReady()
+        || (!stored.isNew() && (hasBeenUsable || host.isDeclaredByAll(index.spec())));
   }
 
   private @Nullable CompletableFuture<Outcome> begin(
       @Nullable StoredIndex stored, boolean mayPublish, long now) {
     if (stored == null || stored.phase() instanceof StoredIndex.OutOfSpace) {
-      return host.submit(new IndexRequest.Build(index.spec()));
+      return host.submit(new IndexRequest.Build(index.spec(), hasBeenUsable));
     }
     if (stored.phase() instanceof StoredIndex.Built && mayPublish) {
       // A leader of release 0.6.0 may ignore it.
@@ -239,7 +243,7 @@ final class IndexProgress {
           : passing(isNew, "is being compared with the rows as this release reads them");
     }
     long problems = rows.sizeOf(stored).problems();
-    return problems == 0
+    return problems == 0 || isReliedOn(stored)
         ? passing(false, "is built, and becomes ready once all indexes of the service are")
         : lasting(
             ("has failed, because rows conflict or do not fit (%d in all); change or remove the"

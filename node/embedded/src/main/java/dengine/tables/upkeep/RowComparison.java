@@ -105,19 +105,22 @@ final class RowComparison {
       current = new Pass(stored, remedy, now);
       pass = current;
       confirms = false;
-      if (remedy == Remedy.SUBSTITUTE && !stored.hasSubstitutes()) {
-        // From now on, the leader marks the rows that it writes behind this pass.
-        return correct(
-            stored, new ReadCheck.Scope(false, START, remedy), new ReadCheck(List.of(), START));
-      }
+    }
+    if (remedy == Remedy.SUBSTITUTE
+        && !stored.hasSubstitutes()
+        && current.refusal == null
+        && current.next != null) {
+      // From now on, the leader marks the rows that it writes behind this pass.
+      return correct(
+          stored, new ReadCheck.Scope(false, START, remedy), new ReadCheck(List.of(), START));
     }
     if (confirms) {
       confirms = false;
       return host.submit(new IndexRequest.Confirm(stored.id(), stored.writer().since()));
     }
     Remedy possible = current.refusal == null ? remedy : Remedy.NONE;
-    if (stored.hasSubstitutes() && possible != Remedy.NONE && now >= nextPending) {
-      return check(stored, new ReadCheck.Scope(true, pendingFrom, possible));
+    if (stored.hasSubstitutes() && remedy != Remedy.NONE && now >= nextPending) {
+      return check(stored, new ReadCheck.Scope(true, pendingFrom, remedy));
     }
     byte[] from = current.next;
     return from == null ? null : check(stored, new ReadCheck.Scope(false, from, possible));
@@ -127,13 +130,17 @@ final class RowComparison {
   /// over. Without substitutes, the index cannot become ready first.
   private Remedy remedy(StoredIndex stored) {
     if (!index.parts().rewritesRows()) {
-      return stored.hasSubstitutes() ? Remedy.RESTORE : Remedy.NONE;
+      return stored.hasSubstitutes() && !host.anyRewrites(index.spec())
+          ? Remedy.RESTORE
+          : Remedy.NONE;
     }
-    boolean hasTakenOver = stored.writer().code() == index.code() && host.runsPrevailingRelease();
+    boolean leads = stored.writer().code() == index.code();
     if (host.version() < RowSpace.ID_VERSION) {
-      return hasTakenOver ? Remedy.REWRITE : Remedy.NONE;
+      return leads && host.runsPrevailingRelease() ? Remedy.REWRITE : Remedy.NONE;
     }
-    return hasTakenOver && stored.isReady() ? Remedy.REWRITE : Remedy.SUBSTITUTE;
+    return leads && stored.isReady() && host.mostRewriteAlike(index)
+        ? Remedy.REWRITE
+        : Remedy.SUBSTITUTE;
   }
 
   private CompletableFuture<Outcome> check(StoredIndex stored, ReadCheck.Scope scope) {
@@ -190,12 +197,13 @@ final class RowComparison {
   /// Takes the outcome of the last step.
   void finish(Page page, long now) {
     Pass current = Objects.requireNonNull(pass);
-    current.refusal = page.refusal == null ? current.refusal : page.refusal;
     if (page.onlyPending) {
       pendingFrom = Objects.requireNonNullElse(page.next, START);
-      nextPending = now + (page.next == null || current.next != null ? PENDING_PAUSE_NANOS : 0);
+      long pause = page.next == null || current.next != null ? PENDING_PAUSE_NANOS : 0;
+      nextPending = now + (page.refusal == null ? pause : PAUSE_NANOS);
       return;
     }
+    current.refusal = page.refusal == null ? current.refusal : page.refusal;
     current.found = current.found.plus(index.spec(), page.differing);
     current.next = page.next;
     if (page.next == null) {

@@ -149,8 +149,8 @@ public final class IndexFormats {
   private static List<byte[]> requests() {
     var row = new IndexRequest.Replacement(utf8("key"), utf8("\0{}"), utf8("\0{\"a\":1}"));
     return Stream.of(
-            new IndexRequest.Build(INDEXES.get(1).spec()),
-            new IndexRequest.Build(INDEXES.getLast().spec()),
+            new IndexRequest.Build(INDEXES.get(1).spec(), true),
+            new IndexRequest.Build(INDEXES.getLast().spec(), true),
             new IndexRequest.Publish(1),
             new IndexRequest.Confirm(1, 2),
             new IndexRequest.Rewrite(1, 2, List.of(row)),

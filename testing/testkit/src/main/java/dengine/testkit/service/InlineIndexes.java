@@ -2,6 +2,7 @@ package dengine.testkit.service;
 
 import dengine.api.ClusterUnavailableException;
 import dengine.machine.service.Outcome;
+import dengine.tables.index.DeclaredIndex;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.index.IndexSpec;
 import dengine.tables.runner.Payload;
@@ -79,6 +80,16 @@ final class InlineIndexes implements IndexHost {
   @Override
   public boolean runsPrevailingRelease() {
     return isOnlyRelease;
+  }
+
+  @Override
+  public boolean mostRewriteAlike(DeclaredIndex index) {
+    return isOnlyRelease;
+  }
+
+  @Override
+  public boolean anyRewrites(IndexSpec index) {
+    return false;
   }
 
   @Override

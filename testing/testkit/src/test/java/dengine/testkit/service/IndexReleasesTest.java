@@ -233,6 +233,15 @@ final class IndexReleasesTest {
     assertThat(plain.keys(it -> it.users.by(BY_EMAIL))).containsExactly(2L, 1L, 3L, 0L);
   }
 
+  @Test
+  void aRewriteSkipsTheRowsThatWouldViolateAnotherIndex() {
+    var listing = TableIndex.on("users", "email").rewritingRows();
+    var next = withMixedCase(BY_EMAIL).deploy(WithLowered.class, BY_EMAIL, listing);
+
+    assertThat(next.keys(it -> it.users.by(listing, "u0"))).containsExactly(0L, 1L);
+    assertThat(next.keys(it -> it.users.by(BY_EMAIL))).containsExactly(1L, 2L, 0L);
+  }
+
   record WithoutUsers() {}
 
   @Test
