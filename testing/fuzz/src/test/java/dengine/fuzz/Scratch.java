@@ -36,8 +36,13 @@ public final class Scratch {
   }
 
   /// Turns off the log of a class that warns of each corrupt file.
-  public static synchronized void silence(Class<?> type) {
-    Logger logger = Logger.getLogger(type.getName());
+  public static void silence(Class<?> type) {
+    silence(type.getName());
+  }
+
+  /// Turns off the logger with this name.
+  public static synchronized void silence(String name) {
+    Logger logger = Logger.getLogger(name);
     logger.setLevel(Level.OFF);
     SILENCED.add(logger);
   }

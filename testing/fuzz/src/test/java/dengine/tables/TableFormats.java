@@ -5,7 +5,6 @@ import static dengine.fuzz.Format.texts;
 import static dengine.fuzz.Format.utf8;
 
 import dengine.fuzz.Format;
-import dengine.fuzz.Scratch;
 import dengine.json.LaterComponents;
 import dengine.json.MessageJson;
 import dengine.json.RowJson;
@@ -14,7 +13,7 @@ import dengine.json.UnknownComponents;
 import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.machine.service.ServiceEntry;
-import dengine.tables.release.SchemaFile;
+import dengine.tables.release.SchemaFiles;
 import dengine.tables.runner.Definition;
 import dengine.tables.runner.Payload;
 import dengine.tables.schema.Compatibility;
@@ -26,8 +25,6 @@ import dengine.tables.schema.StateType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -68,27 +65,16 @@ public final class TableFormats {
   /// Returns a forwarded call, the file `SCHEMAS`, both parts of a stored schema, a renamed timer,
   /// a key, and a row with unknown components.
   public static List<Format> formats() throws IOException {
-    Scratch.silence(SchemaFile.class);
-    Scratch file = new Scratch("SCHEMAS");
-    Optional<Path> directory = Optional.of(file.path().getParent());
     Schema schema = Schema.EMPTY.with(SHOP);
     Schema history =
         new ReleaseHistory(SHOP, MESSAGES, schema, Schema.EMPTY).extended().orElseThrow();
-    new SchemaFile(directory).update("shop", schema, history);
-    Format.Decoder schemas =
-        input -> {
-          var _ = file.with(input);
-          return !new SchemaFile(directory).services().isEmpty();
-        };
     KeyFormat keys = SHOP.tables().getFirst().keys();
     Key key = new Key("a\0b", -1, new UUID(1, 2), Instant.EPOCH, Size.LARGE);
     return List.of(
         new Format('p', payloads(), TableFormats::payload)
             .declares(IOException.class)
             .allocates(256 << 10, 20),
-        new Format('f', List.of(Files.readAllBytes(file.path())), schemas)
-            .sealedBy(TableFormats::sealed)
-            .allocates(512 << 10, 40),
+        SchemaFiles.format(schema, history).sealedBy(TableFormats::sealed).allocates(512 << 10, 40),
         new Format('s', List.of(schema.encode()), TableFormats::compare)
             .declares(UncheckedIOException.class)
             .allocates(512 << 10, 500),
