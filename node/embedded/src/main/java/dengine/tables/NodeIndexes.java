@@ -109,8 +109,8 @@ final class NodeIndexes implements IndexHost {
   }
 
   @Override
-  public boolean runsPrevailingRelease() {
-    return node.services().runsPrevailingRelease();
+  public boolean isChosenLeader() {
+    return node.services().isChosenLeader();
   }
 
   @Override

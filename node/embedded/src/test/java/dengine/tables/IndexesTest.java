@@ -13,6 +13,7 @@ import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.machine.TableIndex;
 import dengine.proto.v1.IndexReference;
+import dengine.tables.index.IndexSize;
 import dengine.tables.state.Keys;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -118,7 +119,7 @@ final class IndexesTest {
 
       assertThat(upgraded.service(INDEXED).read(IndexesTest::count)).isEqualTo(4);
       var inspector = upgraded.remoteServices().getFirst().inspector();
-      assertThat(inspector.problems().toString()).contains("works, but rows conflict");
+      assertThat(inspector.problems().toString()).contains("is ready, but rows conflict");
       var index = IndexReference.newBuilder().setTable("names").setId(1).build();
       assertThat(inspector.indexProblems(index, TablesCluster.PATIENCE).get().getExamplesList())
           .containsExactly("the rows 1 and 77 have the same value");
@@ -144,6 +145,22 @@ final class IndexesTest {
     var ended = new CompletableFuture<Object>();
     node.node().propose(batch, TablesCluster.PATIENCE, (result, failure) -> ended.complete(result));
     return (RowBatch.Result) ended.join();
+  }
+
+  @Test
+  void anIndexOutlastsAReplacementThatFails() {
+    var replacing = PLAIN.dropIndex(BY_NAME).index(BY_NAME.ignoringCase());
+    try (var cluster = new TablesCluster(directory, 1).startAll(INDEXED)) {
+      cluster.node(1).service(INDEXED).submit(new Rename(1, "ada"));
+      cluster.node(1).service(INDEXED).submit(new Rename(2, "Ada"));
+
+      awaitReason(cluster.start(1, replacing), "has failed");
+
+      var indexes = EngineParts.indexes(cluster.node(1), "users");
+      assertThat(indexes.total(IndexSize::entries)).isEqualTo(2 + 1);
+      cluster.node(1).service(replacing).submit(new Remove(2, 3));
+      await().atMost(TablesCluster.PATIENCE).until(() -> indexes.total(IndexSize::entries) == 1);
+    }
   }
 
   record Mail(String address) {}

@@ -72,7 +72,7 @@ public interface ServiceSupport {
 
   /// Whether this node may run handlers as the leader of a term. It may not while its release is
   /// not described, or while it hands the leadership to a more suitable one right after an
-  // election.
+  /// election.
   boolean mayServe(long term);
 
   /// Sets the listener that runs when [#mayServe] has become true. It must not block.
@@ -82,9 +82,8 @@ public interface ServiceSupport {
   /// about to take over, or the peer has only just started and its release is not known yet.
   boolean mayGetNewerLeader(int peer);
 
-  /// Whether a majority of the voters runs a release that covers this node's, or this node leads
-  /// because an operator chose it. Standalone servers do not count.
-  boolean runsPrevailingRelease();
+  /// Whether this node leads because an operator has chosen it.
+  boolean isChosenLeader();
 
   /// Whether the release of a running member has a feature, or is not known yet.
   boolean anyMemberMayHave(String service, int feature);

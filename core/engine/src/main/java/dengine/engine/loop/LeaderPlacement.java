@@ -193,7 +193,7 @@ public final class LeaderPlacement {
     if (!rollout.followsTransfer() || (ticksInTerm > 0 && term == raft.hardState().term())) {
       offer(
           peer -> rollout.successors().contains(peer.id()) && successors.isReady(peer),
-          rollout.holds() ? SECOND : LeadershipBackoff.MAX_DELAY,
+          rollout.holds() ? SECOND : MAX_URGENT_BACKOFF,
           now);
     }
   }

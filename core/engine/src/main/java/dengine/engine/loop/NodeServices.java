@@ -111,8 +111,8 @@ public final class NodeServices implements ServiceSupport {
   }
 
   @Override
-  public boolean runsPrevailingRelease() {
-    return loop.replicas().rollout().prevails();
+  public boolean isChosenLeader() {
+    return loop.replicas().rollout().isChosen();
   }
 
   @Override

@@ -47,6 +47,12 @@ record ReleaseRule(MemberReleases releases, List<Integer> voters, Set<Integer> d
         .toList();
   }
 
+  /// Whether a replacement takes over even from a leader with a higher priority. It does not if
+  /// its release only adds something, because all that has worked so far then keeps working.
+  boolean overridesPriority(int replacement, int leader) {
+    return !releases.isPrepared(leader) || !releases.covers(replacement, leader);
+  }
+
   private List<Integer> candidatesAgainst(int leader) {
     return voters.stream()
         .filter(id -> releases.hasMoreThan(id, leader) && releases.isPrepared(id))

@@ -94,7 +94,7 @@ final class Rollout {
   private volatile Map<Integer, ServiceRelease> known = Map.of();
   private volatile long servingTerm;
   private volatile Runnable onServing = () -> {};
-  private volatile boolean prevails;
+  private volatile boolean isChosen;
   private volatile List<String> warnings = List.of();
 
   Rollout(int self, Raft raft, PeerReports reports) {
@@ -108,9 +108,9 @@ final class Rollout {
     return !settledPeers.contains(peer);
   }
 
-  /// See [dengine.engine.application.ServiceSupport#runsPrevailingRelease]. Any thread.
-  boolean prevails() {
-    return prevails;
+  /// See [dengine.engine.application.ServiceSupport#isChosenLeader]. Any thread.
+  boolean isChosen() {
+    return isChosen;
   }
 
   /// Any thread.
@@ -268,17 +268,19 @@ final class Rollout {
     disputed.removeIf(id -> term > transferredTerm || isRunning(id));
     ReleaseRule rule = new ReleaseRule(releases, voters, disputed);
     choiceHolds = choiceHolds && chosenTerm >= term && isContested(voters);
-    prevails = rule.hasMajority(self) || (leads() && chosenTerm == term);
+    isChosen = leads() && chosenTerm == term;
     unsuitable =
         voters.stream()
-            .filter(id -> rule.replacementsFor(id).stream().anyMatch(this::isRunning))
+            .filter(
+                id ->
+                    rule.replacementsFor(id).stream()
+                        .anyMatch(next -> isRunning(next) && rule.overridesPriority(next, id)))
             .toList();
     List<Integer> replacements = rule.replacementsFor(self);
     List<Integer> due =
         Stream.concat(replacements.stream(), rule.eagerToReplace(self).stream()).toList();
-    IntPredicate isOnlyEager = id -> due.contains(id) && !replacements.contains(id);
     IntPredicate mayLead =
-        id -> permission.permits(id, !isOnlyEager.test(id) && !wouldHandBack(id));
+        id -> permission.permits(id, rule.overridesPriority(id, self) && !wouldHandBack(id));
     chooseSuccessors(due, mayLead, now);
     settlePeers(voters, now);
     warnings = leads() ? ReleaseWarnings.of(self, releases, outlook(due, mayLead)) : List.of();
@@ -286,8 +288,18 @@ final class Rollout {
         releases.isPrepared(self)
             ? voters.stream().anyMatch(releases::awaitsDescription)
             : isVoterStarting;
-    serveUnless(
-        (cannotTellYet && !prevails) || successors.stream().anyMatch(replacements::contains), now);
+    boolean prevails = isChosen || rule.hasMajority(self);
+    boolean wouldConvertAlone = releases.is(self, Trait.ENDS_ROLLBACK) && !replacements.isEmpty();
+    boolean isBeingReplaced =
+        successors.stream().anyMatch(id -> replacements.contains(id) && mayRespond(id, now));
+    serveUnless(((cannotTellYet || wouldConvertAlone) && !prevails) || isBeingReplaced, now);
+  }
+
+  /// A leader that has crashed counts as running for some seconds, but never responds to the next.
+  private boolean mayRespond(int peer, long now) {
+    return leadingTerm != raft.hardState().term()
+        || now - leadingSince < STAND_IN_NANOS
+        || raft.peers().stream().anyMatch(it -> it.id() == peer && it.match() > 0);
   }
 
   private void publishReleases() {

@@ -21,7 +21,7 @@ final class IndexFaults {
       var all = tools.read(node -> node.listServices(ListServicesRequest.getDefaultInstance()));
       for (ServiceInfo service : all.getServicesList()) {
         service.getIndexesList().stream()
-            .filter(index -> index.getProblems() > 0)
+            .filter(index -> index.getDeclared() && index.getProblems() > 0)
             .forEach(index -> lines.addAll(of(tools, service.getName(), index)));
       }
       return lines;

@@ -163,6 +163,12 @@ final class VerifyCommand extends ToolCommand {
         result.problems.forEach(
             problem -> context.out().println(result.index.getName() + ": " + text(problem)));
       }
+      if (result.verdict().equals("failed") && !result.index.getDeclared()) {
+        context.report(
+            ("this node does not declare %s; if a rollback has left it behind, remove it with"
+                    + " `dengine service drop-index`")
+                .formatted(result.index.getName()));
+      }
       if (result.faults > 0 && output.format == OutputFormat.TABLE) {
         String name = result.index.getName();
         result.examples.forEach(example -> context.out().println(name + ": " + text(example)));

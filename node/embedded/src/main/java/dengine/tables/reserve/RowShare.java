@@ -26,6 +26,8 @@ public final class RowShare {
   /// A result that was more expensive is kept for longer.
   private static final Duration VALIDITY_PER_STEP = Duration.ofSeconds(1);
 
+  private static final int MAX_VALID_STEPS = 60;
+
   /// @param next null once the side has been read to its end
   private record Side(@Nullable Bytes next, Bytes end, long bytes) {
     Side advance(RowView view) {
@@ -75,7 +77,8 @@ public final class RowShare {
     Scan known = latest.get();
     if (known != null
         && (!known.isDone()
-            || nanoTime.getAsLong() - known.at < known.steps * VALIDITY_PER_STEP.toNanos())) {
+            || nanoTime.getAsLong() - known.at
+                < Math.min(known.steps, MAX_VALID_STEPS) * VALIDITY_PER_STEP.toNanos())) {
       return known.result();
     }
     byte[] end = Arrays.copyOf(RowSpace.MARKER.unsafeArray(), RowSpace.MARKER.length() + 1);

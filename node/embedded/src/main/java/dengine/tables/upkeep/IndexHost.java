@@ -13,8 +13,8 @@ public interface IndexHost {
   /// The state machine's part of the cluster version.
   int version();
 
-  /// Whether a majority runs this node's release, or an operator has made this node the leader.
-  boolean runsPrevailingRelease();
+  /// Whether an operator has made this node the leader.
+  boolean isChosenLeader();
 
   /// Whether most voters would rewrite the rows of an index exactly as this node does.
   boolean mostRewriteAlike(DeclaredIndex index);

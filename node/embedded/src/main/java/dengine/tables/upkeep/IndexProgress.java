@@ -196,7 +196,7 @@ final class IndexProgress {
     long differing = gate.differencesIn(index).count();
     if (differing > 0) {
       faults.add(
-          "this release reads rows with other values than lookups find them by (%d in all); %s"
+          "lookups miss rows whose values this release changes when it reads them (%d in all); %s"
               .formatted(differing, remedy()));
     }
     if (refusal != null) {
@@ -206,7 +206,7 @@ final class IndexProgress {
       return State.USABLE;
     }
     String warning =
-        "the index %s works, but %s; `dengine service verify %s` names the rows"
+        "the index %s is ready, but %s; `dengine service verify %s` names the rows"
             .formatted(index.name(), String.join(", and ", faults), service);
     return new State(null, false, warning, gate.faultsOf(rows, stored));
   }
@@ -255,15 +255,17 @@ final class IndexProgress {
   /// What to do about the rows that are read with other values.
   private String remedy() {
     if (!index.parts().rewritesRows()) {
-      return "to store them as they are read, declare the index with rewritingRows()";
+      return "to store them as they are read, declare the index with rewritingRows(), or use"
+          + " ignoringCase() instead of changing the case";
     }
     if (host.version() < RowSpace.ID_VERSION && !hasBeenUsable) {
       return "first upgrade the library on all nodes and let the cluster version rise to 3.8, or"
           + " run `dengine transfer` to this node, so that it rewrites them while calls wait";
     }
-    return "they are rewritten once this release leads and a majority runs it, except for those"
-        + " that would violate an index, which you have to change"
-        + comparison.refusal().map(why -> " (for now, " + why + ")").orElse("");
+    return comparison.hasRewritten()
+        ? comparison.refusal().orElse("a rewrite would violate an index, so change or remove them")
+        : "they are rewritten once this release leads and a majority runs it"
+            + comparison.refusal().map(why -> " (for now, " + why + ")").orElse("");
   }
 
   private State passing(boolean needsStandIn, String predicate) {

@@ -90,6 +90,11 @@ final class RowComparison {
     return ended != null && ended.index.id() == stored.id();
   }
 
+  /// Whether that pass has tried to rewrite the rows.
+  boolean hasRewritten() {
+    return ended != null && ended.remedy == Remedy.REWRITE;
+  }
+
   /// Why the leader has corrected no more rows in that pass.
   Optional<String> refusal() {
     return Optional.ofNullable(ended).map(it -> it.refusal);
@@ -136,7 +141,9 @@ final class RowComparison {
     }
     boolean leads = stored.writer().code() == index.code();
     if (host.version() < RowSpace.ID_VERSION) {
-      return leads && host.runsPrevailingRelease() ? Remedy.REWRITE : Remedy.NONE;
+      return leads && (host.mostRewriteAlike(index) || host.isChosenLeader())
+          ? Remedy.REWRITE
+          : Remedy.NONE;
     }
     return leads && stored.isReady() && host.mostRewriteAlike(index)
         ? Remedy.REWRITE

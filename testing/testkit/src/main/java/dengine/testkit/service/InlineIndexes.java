@@ -78,7 +78,7 @@ final class InlineIndexes implements IndexHost {
   }
 
   @Override
-  public boolean runsPrevailingRelease() {
+  public boolean isChosenLeader() {
     return isOnlyRelease;
   }
 

@@ -130,6 +130,8 @@ final class CanarySimulationTest {
     List.of(3, 1).forEach(id -> cluster.finish(cluster.node(id).drain(true, false)));
     cluster.await(cluster.machine(2)::leads);
 
+    cluster.run(10_000); // for one of them to return
+
     assertThat(cluster.submit(2, CONVERTED, new Add())).isCompletedWithValue(0L);
   }
 
@@ -139,13 +141,13 @@ final class CanarySimulationTest {
     var cluster = new RolloutCluster(seed);
     cluster.deploy(2, canary);
     cluster.run(2000);
-    assertThat(cluster.node(2).services().runsPrevailingRelease()).isFalse();
+    assertThat(cluster.node(2).services().isChosenLeader()).isFalse();
 
     cluster.elect(2);
 
     assertThat(cluster.submit(2, canary, new RolloutCluster.Reset())).isCompleted();
     assertThat(cluster.stableLeader()).isEqualTo(2);
-    assertThat(cluster.node(2).services().runsPrevailingRelease()).isTrue();
+    assertThat(cluster.node(2).services().isChosenLeader()).isTrue();
   }
 
   /// Returns the other node that is still running.

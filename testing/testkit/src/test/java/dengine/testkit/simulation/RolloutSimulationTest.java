@@ -136,7 +136,7 @@ final class RolloutSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   @Tag("medium")
-  void drainsAndPriorityZeroOutrankTheRelease(long seed) {
+  void prioritiesAndDrainsOutrankAReleaseThatOnlyAdds(long seed) {
     var cluster = new RolloutCluster(seed);
     cluster.deploy(2, NEW);
     cluster.finish(cluster.node(2).drain(true, false));
