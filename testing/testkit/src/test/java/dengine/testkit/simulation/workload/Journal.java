@@ -9,6 +9,7 @@ import dengine.machine.Row;
 import dengine.machine.Service;
 import dengine.machine.Table;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -65,13 +66,16 @@ final class Journal {
   }
 
   static Service<First, Step> first(RandomGenerator random, LongSupplier time) {
+    Map<Long, Integer> failures = new HashMap<>();
     Adder<First> adder =
         (state, id) -> {
           count(state.totals, state.moving, new Totals(0), old -> new Totals(old.steps + 1));
           return add(state.steps, id, random.nextLong(), time.getAsLong(), 1);
         };
     return service(First.class, adder, (id, context) -> new Due(id))
-        .timer(Due.class, (state, due, context) -> fire(adder.add(state, -due.id), context, random))
+        .timer(
+            Due.class,
+            (state, due, context) -> fire(adder.add(state, -due.id), context, random, failures))
         .query(
             All.class,
             (state, query) ->
@@ -80,6 +84,7 @@ final class Journal {
   }
 
   static Service<Second, Step> second(RandomGenerator random, LongSupplier time) {
+    Map<Long, Integer> failures = new HashMap<>();
     NewTotals none = new NewTotals(0, 0);
     Adder<Second> adder =
         (state, id) -> {
@@ -98,7 +103,8 @@ final class Journal {
     return service(Second.class, adder, timers)
         .timer(
             Expired.class,
-            (state, due, context) -> fire(adder.add(state, -due.command), context, random))
+            (state, due, context) ->
+                fire(adder.add(state, -due.command), context, random, failures))
         .timer(Distant.class, (state, distant, context) -> {})
         .renamed(Second.class, "Due", "Expired")
         .renamed(Expired.class, "id", "command")
@@ -132,9 +138,11 @@ final class Journal {
             });
   }
 
-  private static void fire(Step step, Context<Step> context, RandomGenerator random) {
+  /// Fails at most twice per timer and process, or the backoff could outlast the simulation.
+  private static void fire(
+      Step step, Context<Step> context, RandomGenerator random, Map<Long, Integer> failures) {
     context.publish(step);
-    if (random.nextInt(5) == 0) {
+    if (random.nextInt(5) == 0 && failures.merge(step.id, 1, Integer::sum) <= 2) {
       throw new IllegalStateException("after its writes");
     }
   }
