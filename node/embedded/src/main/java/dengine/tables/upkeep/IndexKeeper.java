@@ -66,26 +66,20 @@ public final class IndexKeeper {
             && !leaderLacksService()
             && (!hasBeenReady
                 || (needsStandIn() && catalog.indexes().stream().anyMatch(this::hasOtherWriter)));
+    // A rollback needs the old index if its replacement fails, but a build may need its space.
+    boolean mayDrop = isUsable || indexes.stream().anyMatch(IndexProgress::isRefused);
     IndexCatalog droppable = Objects.requireNonNullElse(atStart, catalog);
     atStart = droppable;
     for (StoredIndex index : catalog.indexes()) {
-      if (drop.isDone()
+      if (mayDrop
+          && drop.isDone()
           && droppable.find(index.spec()) != null
           && !(index.phase() instanceof StoredIndex.Dropping)
           && gate.declared().drops(index.spec())
-          && catalog.indexes().stream().noneMatch(other -> mayReplace(other, index))
           && host.isUnused(index.spec())) {
         drop = host.submit(new IndexRequest.Drop(index.id())).thenRun(host::wake);
       }
     }
-  }
-
-  /// If an unfinished index fails, the rollback needs the one that it was to replace.
-  private boolean mayReplace(StoredIndex unfinished, StoredIndex old) {
-    return (unfinished.phase() instanceof StoredIndex.Building
-            || unfinished.phase() instanceof StoredIndex.Built)
-        && unfinished.spec().table().equals(old.spec().table())
-        && gate.declared().find(unfinished.spec()) != null;
   }
 
   private boolean hasOtherWriter(StoredIndex index) {

@@ -303,4 +303,9 @@ final class IndexProgress {
   boolean leaderLacksService() {
     return leaderLacksService;
   }
+
+  /// Whether the leader has declined the last step, as it does at a limit.
+  boolean isRefused() {
+    return refusal != null || comparison.refusal().isPresent();
+  }
 }
