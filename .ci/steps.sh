@@ -329,6 +329,12 @@ proxies() {
   testing/chaos/run proxies
 }
 
+# A million users get an index that ignores case, in a rolling update under load.
+index-rollout() {
+  testing/chaos/run index-rollout
+  testing/chaos/run index-rollout --duplicates
+}
+
 # One node becomes three, five, three and one again, each replaced, under the same clients and faults; a rolling restart;
 # the log's bound; and a follower that was away, interrupted while it gets a snapshot.
 grow() {

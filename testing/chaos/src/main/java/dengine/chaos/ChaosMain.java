@@ -24,6 +24,7 @@ import picocli.CommandLine.ScopeType;
       MemoryCommand.class,
       GrowCommand.class,
       RollingCommand.class,
+      IndexRolloutCommand.class,
       UpgradeCommand.class,
       CrowdCommand.class,
       ProxiesCommand.class,
