@@ -13,6 +13,7 @@ import dengine.machine.Cell;
 import dengine.machine.Service;
 import dengine.raft.Message;
 import dengine.server.config.ServerConfig;
+import dengine.tables.TableServices;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import java.lang.reflect.InvocationHandler;
@@ -22,6 +23,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /// Three simulated nodes to which a test deploys releases. At first, all run [#OLD], and node 1
 /// leads.
@@ -52,6 +55,7 @@ final class RolloutCluster extends ScriptedCluster {
   boolean isEager;
   boolean losesTransfers;
   int priority = 1;
+  TableServices.Tuning tuning = TableServices.Tuning.STANDARD;
 
   private final Map<Integer, List<Service<?, ?>>> releases = new HashMap<>();
 
@@ -83,6 +87,7 @@ final class RolloutCluster extends ScriptedCluster {
         EmbeddedEngine.builder(settings)
             .customize(unused -> config)
             .placement(new Placement(priority, ""))
+            .tuning(tuning)
             .storage(parts.storage())
             .transport(losesTransfers ? withoutTransfers(parts.transport()) : parts.transport())
             .clock(parts.process())
@@ -110,11 +115,16 @@ final class RolloutCluster extends ScriptedCluster {
 
   /// Restarts a node gracefully with these services, and returns as soon as it has caught up.
   void deploy(int id, Service<?, ?>... services) {
+    await(beginDeployment(id, services));
+  }
+
+  /// Like [#deploy], but returns at once. The result tells whether the node has caught up.
+  BooleanSupplier beginDeployment(int id, Service<?, ?>... services) {
     Node before = node(id);
     releases.put(id, List.of(services));
     machine(id).stop();
-    await(
-        () -> machine(id).running() != null && !node(id).equals(before) && node(id).hasCaughtUp());
+    return () ->
+        machine(id).running() != null && !node(id).equals(before) && node(id).hasCaughtUp();
   }
 
   /// Starts a node that is down.
@@ -124,10 +134,18 @@ final class RolloutCluster extends ScriptedCluster {
   }
 
   <R> CompletableFuture<R> submit(int id, Service<?, ?> service, Command<R> command) {
+    return call(id, engine -> engine.service(service).submitAsync(command));
+  }
+
+  EmbeddedEngine engine(int id) {
+    return ((Deployment.Running) machine(id).running()).engine();
+  }
+
+  /// Starts a call in a node's process, and waits until it has ended.
+  <R> CompletableFuture<R> call(int id, Function<EmbeddedEngine, CompletableFuture<R>> start) {
     SimulatedMachine at = machine(id);
-    EmbeddedEngine engine = ((Deployment.Running) at.running()).engine();
     List<CompletableFuture<R>> call = new ArrayList<>();
-    at.run(at.process(), () -> call.add(engine.service(service).submitAsync(command)));
+    at.run(at.process(), () -> call.add(start.apply(engine(id))));
     await(() -> !call.isEmpty() && call.getFirst().isDone());
     return call.getFirst();
   }

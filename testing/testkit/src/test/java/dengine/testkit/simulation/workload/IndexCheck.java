@@ -21,7 +21,7 @@ import java.util.Set;
 
 /// Recomputes the entries and the counters of a service's indexes from its stored rows. They must
 /// be right at every revision, also during a build or a deletion.
-final class IndexCheck {
+public final class IndexCheck {
 
   private static final int SECTION_AT = 1 + Integer.BYTES;
   private static final int SUBSTITUTES = 3;
@@ -37,7 +37,7 @@ final class IndexCheck {
   }
 
   /// Closes the view.
-  static void verify(RowView view, String service) {
+  public static void verify(RowView view, String service) {
     try (StoredRows rows = new StoredRows(service).open(view)) {
       byte[] catalog = rows.get(Keys.of(Keys.CATALOG));
       int owned = catalog == null ? 0 : 1;
