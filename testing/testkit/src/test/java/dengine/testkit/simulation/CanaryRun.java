@@ -54,6 +54,7 @@ final class CanaryRun {
   private final SiteRelease running;
   private final SiteUsers users;
   private final List<Integer> others;
+  private boolean isRebuilt;
 
   CanaryRun(long seed, Change change) {
     this.change = change;
@@ -101,7 +102,7 @@ final class CanaryRun {
   }
 
   /// A leader runs its own handlers, so the users write only what both releases would store alike.
-  void letCanaryLead() {
+  private void letCanaryLead() {
     settle(() -> useRunningRelease(false));
     checkRunningRelease(others);
   }
@@ -146,7 +147,8 @@ final class CanaryRun {
     settle(() -> users.write(anyOf(IDS), true));
   }
 
-  /// A lookup may miss only those rows of a ready index that could not be rewritten.
+  /// A new index must find all rows. One that was ready before, or has been rebuilt, holds the
+  /// stored values, so it may miss the rows that could not be rewritten.
   void checkLookups(SiteRelease release) {
     for (int id : IDS) {
       assertThat(cluster.obstacle(id)).as("why node %d is not ready", id).isEmpty();
@@ -154,7 +156,7 @@ final class CanaryRun {
           id,
           release,
           email ->
-              change.addsIndex()
+              (change.addsIndex() && !isRebuilt)
                   || (!users.hasTwin(email)
                       && (release.rewrites() || release.read(email).equals(email))));
       users.checkUniqueness(id, release);
@@ -164,6 +166,7 @@ final class CanaryRun {
 
   void rebuildNewIndexes() {
     rebuild(anyOf(IDS));
+    isRebuilt = true;
     settle(() -> users.write(anyOf(IDS), true));
   }
 

@@ -75,16 +75,16 @@ final class IndexRolloutSimulationTest {
     run.checkLookups(release);
   }
 
-  /// A manual transfer stands in for a canary that takes the leadership to rewrite rows.
+  /// A manual transfer stands in for a canary that takes the leadership, and stores its rows.
   @Test
   @Tag("slow")
-  void anInjectedRewriteByTheCanaryIsFound() {
+  void anInjectedTakeoverByTheCanaryIsFound() {
     var run = new CanaryRun(TestSeed.get(), new Change(UNIQUE, REWRITING, false));
     run.deployCanary();
 
     run.cluster.nodes.elect(run.canary);
 
-    assertThatThrownBy(run::letCanaryLead)
+    assertThatThrownBy(run::rebuildRunningIndexes)
         .hasMessageFindingMatch("the result of Login|the address of user");
   }
 
