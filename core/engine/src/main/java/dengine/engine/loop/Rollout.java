@@ -50,6 +50,8 @@ final class Rollout {
   /// Whether drains and priorities permit a transfer.
   @FunctionalInterface
   interface Permission {
+    /// Whether a peer may get the leadership.
+    ///
     /// @param overridesPriority whether any priority above 0 is enough
     boolean permits(int peer, boolean overridesPriority);
   }
