@@ -12,7 +12,6 @@ import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.proto.v1.DropRequest;
 import dengine.proto.v1.DropResponse;
-import dengine.tables.tools.DataTools;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -122,7 +121,7 @@ class DropsTest {
             .ignoreExceptions()
             .until(() -> !Site.change(cluster.node(1)).hasFault());
       }
-      DataTools tools = Site.tools(cluster.startAll().node(1));
+      HostNode host = Site.host(cluster.startAll().node(1));
       var request = DropRequest.newBuilder().setService("site").setTable("a").setDryRun(true);
       DropResponse checked =
           await()
@@ -141,14 +140,10 @@ class DropsTest {
                     .join()
                     .getStoredTable())
             .isEqualTo("b");
-        await()
-            .atMost(PATIENCE)
-            .until(() -> !Site.host(cluster.node(1)).schemaOf("site").hasUnfinishedDrop());
+        await().atMost(PATIENCE).until(() -> !host.schemaOf("site").hasUnfinishedDrop());
       }
 
-      assertThat(Site.host(cluster.node(1)).schemaOf("site").elements())
-          .map(it -> it.table())
-          .containsOnly("a");
+      assertThat(host.schemaOf("site").elements()).map(it -> it.table()).containsOnly("a");
     }
   }
 }

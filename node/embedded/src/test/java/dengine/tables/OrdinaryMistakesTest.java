@@ -16,7 +16,6 @@ import dengine.engine.ReplicaStatus;
 import dengine.machine.Cell;
 import dengine.machine.Service;
 import dengine.machine.Table;
-import dengine.tables.release.SchemaGuard;
 import dengine.tables.runner.Definition;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -368,7 +367,7 @@ final class OrdinaryMistakesTest {
   @Test
   void aNodeThatLacksItsServiceSaysSo() {
     List<String> missing = new CopyOnWriteArrayList<>();
-    Logger log = Logger.getLogger(SchemaGuard.class.getName());
+    Logger log = Logger.getLogger("dengine.tables.SchemaGuard");
     log.setFilter(entry -> missing.add(new SimpleFormatter().formatMessage(entry)));
     try (var cluster = new TablesCluster(directory, 1).startAll(Bank.SERVICE)) {
       cluster.node(1).service(Bank.SERVICE).submit(new Bank.Open("ada", 1));

@@ -83,7 +83,7 @@ public record SetAsideCopies(Path data, long clusterIdentity, List<Integer> peer
     boolean isFromRunbook = hasTimestamp(directory, ownName) || name.matches(COPY_NAMES);
     try {
       long identity = FileStorageEngine.clusterIdentity(directory, StorageOptions.DEFAULT);
-      return identity != 0 && identity == clusterIdentity
+      return (identity != 0 && identity == clusterIdentity)
           ? FileStorageEngine.owner(directory, StorageOptions.DEFAULT)
               .filter(owner -> !peers.contains(owner.nodeId()))
               .isPresent()

@@ -111,7 +111,8 @@ final class CatalogRows {
     switch (request) {
       case IndexRequest.Build(IndexSpec spec, boolean isRebuild) -> {
         Optional<String> refusal = build(spec, space);
-        if (isRebuild && catalog.find(spec) instanceof StoredIndex index && !index.isReady()) {
+        StoredIndex index = catalog.find(spec);
+        if (isRebuild && index != null && !index.isReady()) {
           update(index.with(Flag.INHERITED, true));
         }
         return refusal;
@@ -196,7 +197,7 @@ final class CatalogRows {
             || (request.code() == index.writer().code()
                 && (index.isNew() || index.hasSubstitutes()));
     if (!isSendersOwn && !onlyRemoves) {
-      return Optional.of("another release uses the index");
+      return Optional.of("the running release relies on the stored values");
     }
     StoredIndex marked = onlyRemoves ? index : index.with(Flag.HAS_SUBSTITUTES, true);
     if (!marked.equals(index)) {

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// The requests that wait for a runner. It rejects the commands that could not run before their
-/// deadline. [Interventions][Payload#isIntervention] have a queue of their own, because they may be
+/// deadline. [Interventions][RequestKind] have a queue of their own, because they may be
 /// what ends an overload. Any thread adds, and the runner takes.
 final class RequestQueue {
 

@@ -92,7 +92,8 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
         new TableNodes(cluster, new Capacities(4, random.nextBoolean() ? 600 : 1 << 20, 1));
     this.hasWorkers = random.nextBoolean();
     this.hasSweeps = random.nextInt(3) == 0;
-    this.style = Workshop.Style.values()[random.nextInt(Workshop.Style.values().length)];
+    List<Workshop.Style> styles = List.of(Workshop.Style.values());
+    this.style = styles.get(random.nextInt(styles.size()));
     this.consumersUseOtherThreads = random.nextBoolean();
     Workshop.CLOCK.set(scheduler::now);
   }
