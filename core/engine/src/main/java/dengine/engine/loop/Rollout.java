@@ -271,13 +271,7 @@ final class Rollout {
     ReleaseRule rule = new ReleaseRule(releases, voters, disputed);
     choiceHolds = choiceHolds && chosenTerm >= term && isContested(voters);
     isChosen = leads() && chosenTerm == term;
-    unsuitable =
-        voters.stream()
-            .filter(
-                id ->
-                    rule.replacementsFor(id).stream()
-                        .anyMatch(next -> isRunning(next) && rule.overridesPriority(next, id)))
-            .toList();
+    unsuitable = voters.stream().filter(id -> wouldBeReplaced(id, voters)).toList();
     List<Integer> replacements = rule.replacementsFor(self);
     List<Integer> due =
         Stream.concat(replacements.stream(), rule.eagerToReplace(self).stream()).toList();
@@ -295,6 +289,13 @@ final class Rollout {
     boolean isBeingReplaced =
         successors.stream().anyMatch(id -> replacements.contains(id) && mayRespond(id, now));
     serveUnless(((cannotTellYet || wouldConvertAlone) && !prevails) || isBeingReplaced, now);
+  }
+
+  /// Disputed voters count here, because this only prevents transfers.
+  private boolean wouldBeReplaced(int leader, List<Integer> voters) {
+    ReleaseRule rule = new ReleaseRule(releases, voters, Set.of());
+    return rule.replacementsFor(leader).stream()
+        .anyMatch(next -> isRunning(next) && rule.overridesPriority(next, leader));
   }
 
   /// A leader that has crashed counts as running for some seconds, but never responds to the next.

@@ -79,7 +79,9 @@ final class IndexSource implements RangeSource {
 
   private @Nullable Write nextEntry(byte[] from, byte[] to, boolean descending, boolean starts) {
     if (!isSingle) {
-      return rows.next(from, to, descending, starts);
+      return index.is(StoredIndex.Flag.HAS_PROBLEMS)
+          ? nextAmongRivals(from, to, descending)
+          : rows.next(from, to, descending, starts);
     }
     byte[] holder = rows.get(prefix);
     if (holder == null) {
@@ -87,6 +89,27 @@ final class IndexSource implements RangeSource {
     }
     byte[] key = Keys.concat(prefix, holder); // as in any other entry, so that bounds apply
     return Keys.isBefore(key, from) || !Keys.isBefore(key, to) ? null : new Write(key, holder);
+  }
+
+  /// An entry whose values have rivals sorts among them by its row's key. That is after its own
+  /// key, so the last entry before a bound may belong behind it.
+  private @Nullable Write nextAmongRivals(byte[] from, byte[] to, boolean descending) {
+    byte[] bound = descending ? to : from;
+    Write last = rows.next(root(), bound, true, false);
+    byte[] start = last == null || Keys.isBefore(positionOf(last), bound) ? bound : last.key;
+    Write entry =
+        descending ? rows.next(root(), start, true, false) : rows.next(start, to, false, false);
+    if (entry == null) {
+      return null;
+    }
+    byte[] key = positionOf(entry);
+    return Keys.isBefore(key, from) || !Keys.isBefore(key, to) ? null : new Write(key, entry.value);
+  }
+
+  private byte[] positionOf(Write entry) {
+    return nextRival(entry.key, Keys.endOf(entry.key), false) == null
+        ? entry.key
+        : Keys.concat(entry.key, Objects.requireNonNull(entry.value));
   }
 
   @Override

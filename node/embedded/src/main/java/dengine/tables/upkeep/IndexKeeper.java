@@ -67,7 +67,7 @@ public final class IndexKeeper {
             && (!hasBeenReady
                 || (needsStandIn() && catalog.indexes().stream().anyMatch(this::hasOtherWriter)));
     // A rollback needs the old index if its replacement fails, but a build may need its space.
-    boolean mayDrop = isUsable || indexes.stream().anyMatch(IndexProgress::isRefused);
+    boolean mayDrop = isUsable || indexes.stream().anyMatch(index -> index.lacksRoom(catalog));
     IndexCatalog droppable = Objects.requireNonNullElse(atStart, catalog);
     atStart = droppable;
     for (StoredIndex index : catalog.indexes()) {

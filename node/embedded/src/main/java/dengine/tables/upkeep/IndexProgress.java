@@ -304,8 +304,9 @@ final class IndexProgress {
     return leaderLacksService;
   }
 
-  /// Whether the leader has declined the last step, as it does at a limit.
-  boolean isRefused() {
-    return refusal != null || comparison.refusal().isPresent();
+  /// Whether the leader has declined the build, because of the quota or the number of indexes.
+  boolean lacksRoom(IndexCatalog catalog) {
+    StoredIndex stored = catalog.find(index.spec());
+    return refusal != null && (stored == null || !stored.isComplete());
   }
 }

@@ -242,6 +242,18 @@ final class IndexReleasesTest {
     assertThat(next.keys(it -> it.users.by(BY_EMAIL))).containsExactly(1L, 2L, 0L);
   }
 
+  @Test
+  void rowsThatConflictAreInTheOrderOfTheirKeys() {
+    var rolledBack = withUsers(1).deploy(WithNumbered.class, BY_NUMBER).deploy(First.class);
+    rolledBack.run(it -> List.of(-1L, 1L).forEach(key -> it.users.put(key, new User("ada"))));
+    var forward = rolledBack.deploy(WithNumbered.class, BY_NUMBER);
+    forward.run(it -> it.users.put(9L, new Numbered("bob", -5)));
+
+    assertThat(forward.keys(it -> it.users.by(BY_NUMBER))).containsExactly(9L, -1L, 0L, 1L);
+    assertThat(forward.keys(it -> it.users.by(BY_NUMBER).reversed()))
+        .containsExactly(1L, 0L, -1L, 9L);
+  }
+
   record WithoutUsers() {}
 
   @Test
