@@ -94,9 +94,12 @@ final class HttpOverloadTest {
     call(get("/large"));
     await().until(load.calls::isShort);
     assertThat(call(get("/livez")).response()).endsWith("live");
-    advance(1500);
 
-    await().until(() -> load.slowCallers() > 0);
+    // What the kernel still accepts after a step counts as progress, so one step may not be enough.
+    advanceUntil(200, () -> load.slowCallers() > 0);
+    assertThat(Duration.ofNanos(now.get()))
+        .as("the time until a caller has made way, which must not be its timeout")
+        .isLessThan(Duration.ofSeconds(30));
     callers.get(2).close();
     assertThat(call(get("/large")).response()).hasSizeGreaterThan(2 * MIB);
   }
