@@ -131,7 +131,8 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
 
   @Override
   public <R extends @Nullable Object> R query(Query<R> query, ReadPolicy policy) {
-    return LocalResults.valueOf(await(() -> service.query(query, null, policy, deadline()), false));
+    return LocalResults.valueOf(
+        await(() -> service.blockingQuery(query, policy, deadline()), false));
   }
 
   @Override

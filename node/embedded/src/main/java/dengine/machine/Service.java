@@ -264,6 +264,18 @@ public final class Service<S, E> {
     return with(next -> next.tables = tables.with(limit));
   }
 
+  /// Makes `EmbeddedService.query` and `read` run on the thread that calls them, which is several
+  /// times as fast for a short query. Asynchronous and remote calls still use the service's
+  /// threads, and so does a query that has waited for an index. A handler must therefore not rely
+  /// on its caller's thread-locals. Only for a service with tables.
+  ///
+  /// The node never interrupts your thread. A query that overruns its time limit, or whose node is
+  /// closed, fails when it next reads a table or returns. Until then, it holds its caller.
+  public Service<S, E> queriesOnCallingThread() {
+    var unused = tables("queriesOnCallingThread");
+    return with(next -> next.queriesOnCallingThread = true);
+  }
+
   /// Sets how long a retry with an idempotency key gets the original result, 24 hours by default.
   /// A later retry runs the command again. A shorter time leaves space for more commands with a key
   /// per second. A key keeps the time of the release that stored it, even after an upgrade or a

@@ -353,6 +353,21 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
   @Override
   public CompletableFuture<Outcome> query(
       Object query, @Nullable String remoteUser, ReadPolicy policy, Duration deadline) {
+    return startQuery(query, remoteUser, policy, deadline, false);
+  }
+
+  /// Runs the query of a local caller that waits for the outcome, so this method may block.
+  public CompletableFuture<Outcome> blockingQuery(
+      Object query, ReadPolicy policy, Duration deadline) {
+    return startQuery(query, null, policy, deadline, true);
+  }
+
+  private CompletableFuture<Outcome> startQuery(
+      Object query,
+      @Nullable String remoteUser,
+      ReadPolicy policy,
+      Duration deadline,
+      boolean mayBlock) {
     return failing(
         () -> {
           types().requireQuery(Objects.requireNonNull(query, "query"));
@@ -371,11 +386,12 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
                 return remoteUser != null ? types().forRemoteCaller(query, true, outcome) : outcome;
               },
               policy,
-              deadline);
+              deadline,
+              mayBlock);
         });
   }
 
-  /// Runs any function on the tables, as a linearizable query.
+  /// Runs any function on the tables, as a linearizable query. This method may block.
   public CompletableFuture<Outcome> read(
       Function<? super S, ? extends @Nullable Object> function, Duration deadline) {
     return run(
@@ -387,7 +403,8 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
                 .outsideWrites
                 .watch(CallObserver.READ, () -> new Outcome.Value(function.apply(state))),
         ReadPolicy.LINEARIZABLE,
-        deadline);
+        deadline,
+        true);
   }
 
   private CompletableFuture<Outcome> run(
@@ -396,7 +413,8 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
       boolean isLocal,
       Function<S, Outcome> function,
       ReadPolicy policy,
-      Duration deadline) {
+      Duration deadline,
+      boolean mayBlock) {
     requireOutsideHandler();
     Function<CallRows, Outcome> handler =
         rows -> {
@@ -409,7 +427,8 @@ public final class TableService<S, E> implements ServiceEndpoint<S, E> {
           }
         };
     TimedCall timed = monitor().beginQuery(kind, isLocal);
-    return timed.track(queries.run(name, kind, handler, policy, deadline));
+    boolean isHere = mayBlock && types().parts.queriesOnCallingThread;
+    return timed.track(queries.run(name, kind, handler, policy, deadline, isHere));
   }
 
   /// A release that has forgotten a declaration would return wrong results.

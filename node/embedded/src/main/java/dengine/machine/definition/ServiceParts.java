@@ -64,6 +64,8 @@ public final class ServiceParts<S, E, X> {
   public @Nullable TableParts<S> tables;
 
   public boolean forbidsOutsideWrites;
+
+  public boolean queriesOnCallingThread;
   public boolean acceptsReturnedNulls;
   public int version = 1;
   public long maxTimerBytes = 64L << 20;
@@ -99,6 +101,7 @@ public final class ServiceParts<S, E, X> {
     copy.tables = tables;
     copy.acceptsReturnedNulls = acceptsReturnedNulls;
     copy.forbidsOutsideWrites = forbidsOutsideWrites;
+    copy.queriesOnCallingThread = queriesOnCallingThread;
     return copy;
   }
 }

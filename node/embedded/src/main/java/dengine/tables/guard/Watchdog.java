@@ -2,9 +2,10 @@ package dengine.tables.guard;
 
 import dengine.api.ClosedException;
 import dengine.api.lock.BargingLock;
+import dengine.api.lock.GuardedSet;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -36,6 +37,12 @@ public final class Watchdog {
 
     long limitNanos();
 
+    /// Whether it runs on a thread of the application, which keeps its name and its interrupt
+    /// status. Such a call must end itself when it is [#abandoned].
+    default boolean borrowsThread() {
+      return false;
+    }
+
     /// Ends the code's access to the tables.
     void end();
 
@@ -60,10 +67,14 @@ public final class Watchdog {
     }
   }
 
-  private final Set<Running> running = ConcurrentHashMap.newKeySet();
+  /// Without locks, because the runner must not wait for the application's threads.
+  private final Queue<Running> running = new ConcurrentLinkedQueue<>();
+
+  @SuppressWarnings("ThreadLocalUsage") // a handler may call another service
+  private final ThreadLocal<Boolean> isCalling = ThreadLocal.withInitial(() -> false);
 
   /// The abandoned calls whose threads have not returned.
-  private final Set<Running> stuck = ConcurrentHashMap.newKeySet();
+  private final GuardedSet<Running> stuck = new GuardedSet<>();
 
   /// Orders [#close] after a tick that is replacing a thread.
   private final BargingLock lock = new BargingLock();
@@ -83,10 +94,12 @@ public final class Watchdog {
       if (closed) {
         throw new ClosedException("the engine");
       }
+      isCalling.set(true);
       code.run();
     } catch (Throwable failure) {
       thrown = failure;
     }
+    isCalling.set(false);
     boolean inTime = own.decided.compareAndSet(false, true);
     running.remove(own);
     if (!inTime) {
@@ -97,7 +110,9 @@ public final class Watchdog {
         lock.unlock();
       }
     }
-    var unused = Thread.interrupted(); // an interrupted worker could not sleep
+    if (!call.borrowsThread()) {
+      var unused = Thread.interrupted(); // an interrupted worker could not sleep
+    }
     if (!inTime) {
       throw new Abandoned();
     }
@@ -112,8 +127,7 @@ public final class Watchdog {
 
   /// Whether the current thread is in a call.
   public boolean isCalling() {
-    Thread current = Thread.currentThread();
-    return running.stream().anyMatch(one -> one.thread.equals(current));
+    return isCalling.get();
   }
 
   /// The number of abandoned threads that have not returned.
@@ -129,7 +143,8 @@ public final class Watchdog {
       return null;
     }
     Object own = kind.get();
-    List<Running> same = stuck.stream().filter(one -> one.call.kind().equals(own)).toList();
+    List<Running> same =
+        stuck.snapshot().stream().filter(one -> one.call.kind().equals(own)).toList();
     if (same.size() < MAX_STUCK) {
       return null;
     }
@@ -173,9 +188,11 @@ public final class Watchdog {
     running.remove(one);
     stuck.add(one);
     Overrun overrun = new Overrun(one.call.name(), one.call.limitNanos(), one.thread);
-    one.call.end();
-    one.thread.setName(one.thread.getName() + "-abandoned");
-    one.thread.interrupt();
+    if (!one.call.borrowsThread()) {
+      one.call.end();
+      one.thread.setName(one.thread.getName() + "-abandoned");
+      one.thread.interrupt();
+    }
     one.call.abandoned(hasOverrun ? overrun : null);
   }
 }

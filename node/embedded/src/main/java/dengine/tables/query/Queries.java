@@ -8,6 +8,7 @@ import dengine.api.lock.BargingLock;
 import dengine.engine.application.Wakeups;
 import dengine.machine.service.CallObserver;
 import dengine.machine.service.Outcome;
+import dengine.tables.guard.Abandoned;
 import dengine.tables.guard.Overrun;
 import dengine.tables.guard.ReplaceableWorker;
 import dengine.tables.guard.Watchdog;
@@ -19,13 +20,15 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the queries of one service on this node, each at one revision of its store. They have a few
 /// threads of their own, so that they delay neither commands nor callbacks. While slow queries hold
-/// those, the other kinds of query get extra threads; [QueryQueue] has the limits. Thread-safe.
+/// those, the other kinds of query get extra threads; [QueryQueue] has the limits. A service
+/// may also let blocking callers run their own queries. Thread-safe.
 public final class Queries {
 
   /// A query that has been running for this long is slow.
@@ -87,6 +90,17 @@ public final class Queries {
       Function<CallRows, Outcome> function,
       ReadPolicy policy,
       Duration deadline) {
+    return run(name, kind, function, policy, deadline, false);
+  }
+
+  /// @param isHere whether the calling thread waits for the policy, and runs the query itself
+  public CompletableFuture<Outcome> run(
+      String name,
+      Class<?> kind,
+      Function<CallRows, Outcome> function,
+      ReadPolicy policy,
+      Duration deadline,
+      boolean isHere) {
     if (!queue.admit(kind)) {
       return CompletableFuture.failedFuture(
           overloaded(
@@ -107,14 +121,41 @@ public final class Queries {
             parts.monitor().observer.current(),
             new CompletableFuture<>());
     var unusedSlot = call.outcome.whenComplete((outcome, failure) -> queue.release(kind));
-    read(call, deadline);
+    if (isHere) {
+      runHere(call, deadline);
+    } else {
+      read(call, deadline);
+    }
     return call.outcome;
+  }
+
+  private void runHere(QueryCall call, Duration deadline) {
+    CompletableFuture<?> opened = open(call, deadline);
+    try {
+      opened.get();
+      if (mayStart(call, parts.clock().nanoTime())) {
+        call.borrowsThread = true;
+        call.onAbandoned = overrun -> abandoned(call, overrun);
+        execute(call);
+      }
+    } catch (Abandoned late) {
+      call.end(); // the watchdog has set the outcome
+    } catch (ExecutionException unconfirmed) {
+      call.fail(opened.exceptionNow());
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      var failure = new ClusterUnavailableException("interrupted while waiting", interrupted);
+      var unused = opened.whenComplete((view, unconfirmed) -> call.fail(failure));
+    }
+  }
+
+  private CompletableFuture<?> open(QueryCall call, Duration deadline) {
+    return reads.read(call.policy, deadline, () -> call.readFrom(parts.host().rows()));
   }
 
   private void read(QueryCall call, Duration deadline) {
     var unusedRead =
-        reads
-            .read(call.policy, deadline, () -> call.readFrom(parts.host().rows()))
+        open(call, deadline)
             .whenComplete(
                 (view, failure) -> {
                   if (failure == null) {
@@ -245,6 +286,63 @@ public final class Queries {
     waiting.forEach(call -> call.fail(new ClosedException("the engine")));
   }
 
+  /// Fails the query if it may not.
+  private boolean mayStart(QueryCall call, long now) {
+    String suspended = parts.watchdog().rejection(call::kind);
+    if (suspended == null && now - call.deadline < 0) {
+      return true;
+    }
+    call.fail(suspended == null ? late() : overloaded(suspended));
+    return false;
+  }
+
+  private void execute(QueryCall call) {
+    Outcome[] returned = new Outcome[1];
+    Throwable thrown = parts.watchdog().run(call, () -> returned[0] = apply(call));
+    Throwable failure = call.rows().failure();
+    if (failure instanceof RateLimitedException revoked) {
+      call.fail(revoked);
+    } else if (failure instanceof RuntimeException ofStore) {
+      parts.stopIfStoreFailed(ofStore);
+      call.fail(new ClusterUnavailableException("this node cannot read its store", ofStore));
+    } else if (call.rows().obstacle() instanceof IndexGate.Obstacle(String why, boolean passes)) {
+      if (!passes || !defer(call)) {
+        call.fail(new ClusterUnavailableException(why));
+      }
+    } else if (thrown != null && parts.watchdog().isClosed()) {
+      call.fail(new ClosedException("the engine"));
+    } else {
+      Throwable problem = failure == null ? thrown : failure;
+      call.outcome.complete(problem == null ? returned[0] : failed(call, problem));
+    }
+  }
+
+  private Outcome apply(QueryCall call) {
+    try (var unused = parts.monitor().observer.enter(call.trace)) {
+      return call.function.apply(call.rows());
+    }
+  }
+
+  private void abandoned(QueryCall call, @Nullable Overrun overrun) {
+    if (overrun == null) {
+      call.fail(new ClosedException("the engine"));
+      return;
+    }
+    if (call.borrowsThread) {
+      // That waits for a read in progress, whose virtual thread may have no carrier.
+      parts.execution().executeCallback(call::end);
+    }
+    call.outcome.complete(failed(call, overrun));
+  }
+
+  private Outcome failed(QueryCall call, Throwable problem) {
+    String logged =
+        call.name().equals(CallObserver.READ) ? CallObserver.describe(call.kind()) : call.name();
+    try (var unused = parts.monitor().observer.enter(call.trace)) {
+      return parts.outcomeOf("query-failed", call.name(), logged, problem);
+    }
+  }
+
   /// One thread for queries.
   private final class Lane {
     final ReplaceableWorker worker =
@@ -290,59 +388,20 @@ public final class Queries {
       if (call == null) {
         return Long.MAX_VALUE;
       }
-      String suspended = parts.watchdog().rejection(call::kind);
-      if (suspended != null || now - call.deadline >= 0) {
-        call.fail(suspended == null ? late() : overloaded(suspended));
-      } else {
+      if (mayStart(call, now)) {
+        call.onAbandoned = overrun -> giveUpThread(call, overrun);
         execute(call);
       }
       return now;
     }
 
-    private void execute(QueryCall call) {
-      call.onAbandoned = overrun -> abandoned(call, overrun);
-      Outcome[] returned = new Outcome[1];
-      Throwable thrown = parts.watchdog().run(call, () -> returned[0] = apply(call));
-      Throwable failure = call.rows().failure();
-      if (failure instanceof RateLimitedException revoked) {
-        call.fail(revoked);
-      } else if (failure instanceof RuntimeException ofStore) {
-        parts.stopIfStoreFailed(ofStore);
-        call.fail(new ClusterUnavailableException("this node cannot read its store", ofStore));
-      } else if (call.rows().obstacle() instanceof IndexGate.Obstacle(String why, boolean passes)) {
-        if (!passes || !defer(call)) {
-          call.fail(new ClusterUnavailableException(why));
-        }
-      } else if (thrown != null && parts.watchdog().isClosed()) {
-        call.fail(new ClosedException("the engine"));
-      } else {
-        Throwable problem = failure == null ? thrown : failure;
-        call.outcome.complete(problem == null ? returned[0] : failed(call, problem));
-      }
-    }
-
-    private Outcome apply(QueryCall call) {
-      try (var unused = parts.monitor().observer.enter(call.trace)) {
-        return call.function.apply(call.rows());
-      }
-    }
-
-    private void abandoned(QueryCall call, @Nullable Overrun overrun) {
+    private void giveUpThread(QueryCall call, @Nullable Overrun overrun) {
       if (overrun == null) {
         worker.discard();
-        call.fail(new ClosedException("the engine"));
       } else {
         worker.replace();
-        call.outcome.complete(failed(call, overrun));
       }
-    }
-
-    private Outcome failed(QueryCall call, Throwable problem) {
-      String logged =
-          call.name().equals(CallObserver.READ) ? CallObserver.describe(call.kind()) : call.name();
-      try (var unused = parts.monitor().observer.enter(call.trace)) {
-        return parts.outcomeOf("query-failed", call.name(), logged, problem);
-      }
+      abandoned(call, overrun);
     }
   }
 }

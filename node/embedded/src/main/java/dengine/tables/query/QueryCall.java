@@ -32,6 +32,9 @@ final class QueryCall implements Watchdog.Call {
   /// Set before the query runs.
   volatile Consumer<@Nullable Overrun> onAbandoned = overrun -> {};
 
+  /// Set before the query runs.
+  volatile boolean borrowsThread;
+
   /// @param function runs the application's code
   QueryCall(
       String service,
@@ -88,6 +91,11 @@ final class QueryCall implements Watchdog.Call {
   @Override
   public long limitNanos() {
     return limitNanos;
+  }
+
+  @Override
+  public boolean borrowsThread() {
+    return borrowsThread;
   }
 
   /// Also releases the view.

@@ -1,0 +1,78 @@
+package dengine.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dengine.api.ClosedException;
+import dengine.api.service.Command;
+import dengine.embedded.EmbeddedEngine;
+import dengine.fixtures.TestPorts;
+import dengine.machine.Service;
+import dengine.machine.Table;
+import dengine.server.config.ServerConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// A node may be closed while a thread of the application reads its store.
+@Tag("medium")
+@Timeout(120)
+final class CloseDuringQueryTest {
+  record Put(String text) implements Command<Void> {}
+
+  record Notes(Table<Integer, String> texts) {}
+
+  private static final Service<Notes, Void> SERVICE =
+      Service.transactional("notes", Notes.class)
+          .action(Put.class, (notes, put, context) -> notes.texts.put(1, put.text))
+          .queriesOnCallingThread();
+
+  @TempDir Path directory;
+
+  private final CompletableFuture<Void> started = new CompletableFuture<>();
+
+  @ParameterizedTest
+  @ValueSource(strings = {"memory", "rocksdb"})
+  void theQueryFailsAndTheStoreCanBeOpenedAgainAtOnce(String store) {
+    ServerConfig config =
+        ServerConfig.builder()
+            .set("cluster.listen_address", TestPorts.address())
+            .set("cluster.db_root_dir", directory.toString())
+            .set("storage.state_machine", store)
+            .set("raft.general_raft_timeout_duration_in_ms", "60s")
+            .build();
+    FutureTask<Boolean> scan;
+    try (var engine = start(config)) {
+      var notes = engine.service(SERVICE);
+      notes.submit(new Put("text"));
+      scan = new FutureTask<>(() -> notes.read(this::scanForever));
+      Thread.startVirtualThread(scan);
+      started.join();
+    }
+
+    try (var engine = start(config)) {
+      assertThatThrownBy(scan::get).cause().isInstanceOf(ClosedException.class);
+      assertThat(engine.service(SERVICE).read(notes -> notes.texts.get(1)).orElseThrow())
+          .isEqualTo("text");
+    }
+  }
+
+  private static EmbeddedEngine start(ServerConfig config) {
+    EmbeddedEngine engine = EmbeddedEngine.builder(config).service(SERVICE).start();
+    engine.waitReady(Duration.ofMinutes(1));
+    return engine;
+  }
+
+  private boolean scanForever(Notes notes) {
+    while (notes.texts.rows().from(0).count() == 1) {
+      started.complete(null);
+    }
+    return true;
+  }
+}
