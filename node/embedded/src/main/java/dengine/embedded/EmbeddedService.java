@@ -17,7 +17,9 @@ import dengine.machine.service.ServiceEntry;
 import dengine.machine.service.ServiceTypes;
 import dengine.tables.TableService;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -49,6 +51,16 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
     /// @param id the event's id, as [ServiceClient#subscribeWithIds] describes it
     /// @throws Exception to get the same event again after a delay
     void run(Event<E> event, String id) throws Exception;
+  }
+
+  /// What a [consumer of batches][#consumeBatches] does for several events.
+  @FunctionalInterface
+  public interface BatchEffectWithIds<E> {
+    /// Runs on the leader. All the events count as processed when it returns.
+    ///
+    /// @param events at least one, in order and keyed by id. The action may keep or change the map
+    /// @throws Exception to get all these events again, one by one
+    void run(SequencedMap<String, Event<E>> events) throws Exception;
   }
 
   /// Keeps the engine from being reported as lost while the application has only this object.
@@ -193,6 +205,23 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
   public void consumeWithIds(String name, SideEffectWithId<E> action) {
     Objects.requireNonNull(action, "action");
     service.worker().consume(name, LocalCalls.receiver(service.types(), action));
+  }
+
+  /// Like [#consumeWithIds], but passes the waiting events together, so that the action can process
+  /// them in parallel or in one request. See [ServiceReplica#consumeBatches].
+  ///
+  /// @param maxEvents the most events in a batch, from 1 to 1,000
+  public void consumeBatches(String name, int maxEvents, BatchEffectWithIds<E> action) {
+    Objects.requireNonNull(action, "action");
+    LocalCalls.BatchAction<E> keyed =
+        (events, ids) -> {
+          SequencedMap<String, Event<E>> batch = new LinkedHashMap<>();
+          for (int i = 0; i < events.size(); i++) {
+            batch.put(ids.get(i), events.get(i));
+          }
+          action.run(batch);
+        };
+    service.worker().consume(name, LocalCalls.receiver(service.types(), maxEvents, keyed));
   }
 
   /// Makes the cluster forget a consumer, and stop keeping events for it. A leader that still runs

@@ -64,6 +64,16 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
     void run(Event<E> event) throws Exception;
   }
 
+  /// What a [consumer of batches][#consumeBatches] does for several events.
+  @FunctionalInterface
+  public interface BatchEffect<E> {
+    /// Runs on the leader. All the events count as processed when it returns.
+    ///
+    /// @param events at least one, in order. The action may keep or change the list
+    /// @throws Exception to get all these events again, one by one
+    void run(List<Event<E>> events) throws Exception;
+  }
+
   private final PlainFieldService<S, E> service;
   private final Replica<ServiceMachine<S, E>, ServiceEntry, Outcome> replica;
   private final ReplicatedService remote;
@@ -176,6 +186,21 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
   /// @throws IllegalArgumentException if this node already has a consumer with this name
   public void consume(String name, SideEffect<E> action) {
     service.worker().consume(name, receiver(Objects.requireNonNull(action, "action")));
+  }
+
+  /// Like [#consume], but passes the waiting events together, so that the action can process them
+  /// in parallel or in one request. It never waits for a batch to fill, and a batch has at most
+  /// 1 MiB of JSON. A consumer keeps its position if a release switches between the two methods.
+  ///
+  /// The action must wait for all its effects before it returns. If it throws, it gets each event
+  /// of that batch again in a batch of its own, so an event that keeps failing can be skipped.
+  /// Batches may be divided differently when they are repeated, so deduplicate single events.
+  ///
+  /// @param maxEvents the most events in a batch, from 1 to 1,000
+  public void consumeBatches(String name, int maxEvents, BatchEffect<E> action) {
+    Objects.requireNonNull(action, "action");
+    LocalCalls.BatchAction<E> withoutIds = (events, noIds) -> action.run(events);
+    service.worker().consume(name, LocalCalls.receiver(service.types(), maxEvents, withoutIds));
   }
 
   /// Makes the cluster forget a consumer, and stop keeping events for it. A leader that still

@@ -11,6 +11,7 @@ import dengine.machine.Service;
 import dengine.machine.Table;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +73,51 @@ final class AsynchronousConsumersTest {
 
       await().atMost(PATIENCE).until(() -> sent.get() > 10 && sent.get() == orders.get());
       assertThat(mostWaiting.get()).as("orders, of which the feed holds 12").isLessThan(24);
+    }
+  }
+
+  @Test
+  void aConsumerOfBatchesThatCollectsItsFailuresDrainsAFullFeed() {
+    try (var cluster = new TablesCluster(directory, 1)) {
+      cluster.customize((id, node) -> node.tuning(FullServiceTest.SMALL_FEED)).startAll(SHOP);
+      var shop = cluster.node(1).service(SHOP);
+      CompletableFuture<Integer> orders = new CompletableFuture<>();
+      AtomicInteger sent = new AtomicInteger();
+      shop.consumeBatches(
+          "mail",
+          64,
+          events -> {
+            if (!orders.isDone()) {
+              orders
+                  .completeAsync(() -> 1 + orderUntilFull(shop), Thread.ofPlatform()::start)
+                  .join();
+            }
+            events.values().removeIf(event -> !event.value().needsMail);
+            inParallel(events.size(), () -> shop.submit(new MarkSent(800)));
+            sent.addAndGet(events.size());
+          });
+      shop.submit(new Order());
+
+      await().atMost(PATIENCE).until(() -> sent.get() == orders.getNow(-1));
+    }
+  }
+
+  private static void inParallel(int times, Runnable effect) {
+    var failures = new IllegalStateException("some effects have failed");
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < times; i++) {
+        threads.execute(
+            () -> {
+              try {
+                effect.run();
+              } catch (RateLimitedException full) {
+                failures.addSuppressed(full);
+              }
+            });
+      }
+    }
+    if (failures.getSuppressed().length > 0) {
+      throw failures;
     }
   }
 

@@ -106,6 +106,11 @@ final class EventReleasesTest {
           .isEqualTo(remote)
           .containsExactly(new Event<>(2, new Ordered("tea")), new Event<>(4, new Ordered("rice")));
 
+      List<List<Event<New>>> batches = new CopyOnWriteArrayList<>();
+      shop.consumeBatches("bulk", 10, events -> batches.add(List.copyOf(events.values())));
+      await().atMost(TablesCluster.PATIENCE).until(() -> !batches.isEmpty());
+      assertThat(batches).containsExactly(consumed);
+
       List<Event<Old>> rolledBack = new CopyOnWriteArrayList<>();
       var first = cluster.start(1, OLD).service(OLD);
       first.submit(new Sell());

@@ -145,7 +145,8 @@ final class EventFetches {
     }
 
     @Override
-    public void accept(long number, FeedEvent event) {
+    public void accept(long number, List<FeedEvent> single) {
+      FeedEvent event = single.getFirst();
       if (!events.isEmpty() && number != last + 1) {
         paused(); // a page has consecutive events, so it ends at one that was skipped
         return;

@@ -1,6 +1,9 @@
 package dengine.machine.service;
 
 import dengine.api.RateLimitedException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -60,15 +63,22 @@ public final class CommandType {
     return rejection;
   }
 
-  /// Looks for a rejection among the causes of a consumer's failure.
+  /// Looks for a rejection among the causes of a consumer's failure, and among its suppressed
+  /// exceptions, where a consumer of batches may collect the failures of its effects.
   static void noteFailure(ConsumerCall consumer, Throwable failure) {
     var presumed =
         new ConsumerCall(consumer.service(), consumer.name(), consumer.isRunning(), true);
-    Throwable cause = failure;
-    for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
-      for (Throwable attached : cause.getSuppressed()) {
+    Deque<Throwable> pending = new ArrayDeque<>(List.of(failure));
+    for (int seen = 0; seen < MAX_CAUSES && !pending.isEmpty(); seen++) {
+      Throwable next = pending.remove();
+      if (next.getCause() != null) {
+        pending.push(next.getCause());
+      }
+      for (Throwable attached : next.getSuppressed()) {
         if (attached instanceof Mark mark && mark.type != null) {
           mark.type.need = new Need(presumed, new AtomicInteger());
+        } else {
+          pending.add(attached);
         }
       }
     }

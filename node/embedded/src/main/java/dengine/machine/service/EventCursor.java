@@ -6,15 +6,19 @@ import dengine.api.service.Subscription;
 import dengine.engine.Node;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.StorageException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// Delivers a service's events from a position in the feed, one at a time, on the node's callback
-/// threads. It buffers nothing, so a slow receiver costs no memory. Thread-safe.
+/// Delivers a service's events from a position in the feed, one call at a time, on the node's
+/// callback threads. It buffers nothing, so a slow receiver costs no memory. Thread-safe.
 public final class EventCursor implements Subscription {
   private static final int PAGE_EVENTS = 256;
+
+  /// The most JSON in a batch of several events.
+  private static final int MAX_BATCH_BYTES = 1 << 20;
 
   /// The node from which a position comes.
   ///
@@ -39,8 +43,13 @@ public final class EventCursor implements Subscription {
       return true;
     }
 
-    /// Processes an event.
-    void accept(long number, FeedEvent event) throws Exception;
+    /// The most events that it takes in a call that begins with this one.
+    default int batchSize(long first) {
+      return 1;
+    }
+
+    /// Processes consecutive events. Any but the first may be [removed][FeedEvent#isRemoved].
+    void accept(long first, List<FeedEvent> events) throws Exception;
 
     /// Handles a failure to read or process the next event, and returns whether the cursor stays
     /// open to try again. By default it ends.
@@ -143,34 +152,56 @@ public final class EventCursor implements Subscription {
     int doubtsBefore = doubts.count();
     long number = position;
     long index = node.appliedIndex();
+    int size = receiver.batchSize(number + 1);
     List<FeedEvent> page;
     try {
-      page = feed.after(number, PAGE_EVENTS);
+      page = size == 1 ? feed.after(number, PAGE_EVENTS) : readBatch(number, size);
     } catch (StorageException.Corrupt reported) {
       return false; // the node is about to be repaired or to stop, and then wakes or ends this
     }
-    for (FeedEvent event : page) {
+    for (int done = 0; done < page.size() && receiver.batchSize(number + 1) == size; ) {
       if (jumps != jumpsBefore || doubts.count() != doubtsBefore) {
         return true;
       }
       if (!mayDeliver()) {
         return false;
       }
-      number++;
-      if (event.json().length > 0) {
-        accept(number, event);
+      int count = 1;
+      if (!page.get(done).isRemoved()) {
+        count = Math.min(size, page.size() - done);
+        accept(number + 1, page.subList(done, done + count));
       }
+      done += count;
+      number += count;
       source = source == null ? null : new Source(node.id(), index);
       advance(jumpsBefore, number);
     }
     return !page.isEmpty();
   }
 
-  private void accept(long number, FeedEvent event) throws Exception {
+  /// A feed may return fewer events than are waiting, so a batch may take several reads.
+  private List<FeedEvent> readBatch(long after, int size) {
+    List<FeedEvent> batch = new ArrayList<>();
+    long bytes = 0;
+    List<FeedEvent> read;
+    do {
+      read = feed.after(after + batch.size(), size - batch.size());
+      for (FeedEvent event : read) {
+        bytes += event.json().length;
+        if (bytes > MAX_BATCH_BYTES && !batch.isEmpty()) {
+          return batch;
+        }
+        batch.add(event);
+      }
+    } while (!read.isEmpty() && batch.size() < size);
+    return batch;
+  }
+
+  private void accept(long number, List<FeedEvent> events) throws Exception {
     boolean isListener = source != null && !receiver.isRemote();
     try (var unused =
         isListener ? monitor.calls.begin(RunningCalls.Kind.LISTENER, "", number) : null) {
-      receiver.accept(number, event);
+      receiver.accept(number, events);
     }
   }
 

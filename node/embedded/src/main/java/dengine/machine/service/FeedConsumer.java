@@ -2,27 +2,53 @@ package dengine.machine.service;
 
 import dengine.engine.Node;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Runs a named consumer on the leader. Its position is recorded in the log after it has processed
 /// the events, so a new leader may repeat the last few, but never misses one.
+///
+/// The events of a batch that has failed are repeated one by one. That isolates a bad event, so
+/// that an operator can skip it, and also makes progress if only the batch's size was at fault.
 final class FeedConsumer implements EventCursor.Receiver {
   private static final long FIRST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long LAST_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /// The consumer has been failing or hanging on one event.
+  /// The numbers of the events in one call.
+  record Range(long first, long last) {
+    static final Range NONE = new Range(0, 0);
+
+    boolean isBatch() {
+      return last > first;
+    }
+
+    boolean contains(long number) {
+      return first <= number && number <= last;
+    }
+  }
+
+  private record Attempt(Range events, RunningCalls.Call call) {}
+
+  /// The consumer has been failing on one event, or hanging in one call.
   ///
   /// @param since by `System.nanoTime`
   /// @param cause the class of the last exception; null if it hangs
-  record Trouble(long number, long since, int failures, @Nullable String cause) {
+  record Trouble(Range events, long since, int failures, @Nullable String cause) {
     Duration age() {
       return Duration.ofNanos(System.nanoTime() - since);
     }
 
     /// @param arguments name the service and the consumer on a command line
     String describe(String arguments) {
+      long number = events.first;
+      if (events.isBatch()) {
+        return ("has been working on events %d to %d for %d s; see the node's log. If it hangs,"
+                + " `dengine service skip %s %d` drops the first, which may not be the cause,"
+                + " and repeats the others one by one")
+            .formatted(number, events.last, age().toSeconds(), arguments, number);
+      }
       String what =
           cause == null
               ? "has been working on event %d for %d s".formatted(number, age().toSeconds())
@@ -48,11 +74,12 @@ final class FeedConsumer implements EventCursor.Receiver {
   /// Owned by the worker.
   private int knownDoubts;
 
-  private volatile RunningCalls.@Nullable Call running;
+  private volatile @Nullable Attempt running;
 
   // Written by the thread that delivers. During a pause, the worker clears the failure.
   private volatile @Nullable Trouble failing;
-  private volatile long attempted;
+  private volatile Range attempted = Range.NONE;
+  private volatile Range isolated = Range.NONE;
   private long retryNanos = FIRST_RETRY_NANOS;
 
   FeedConsumer(
@@ -115,10 +142,10 @@ final class FeedConsumer implements EventCursor.Receiver {
 
   /// Empty while the consumer makes progress.
   Optional<Trouble> trouble() {
-    RunningCalls.Call call = running;
-    if (call != null && call.age().compareTo(RunningCalls.PATIENCE) > 0) {
-      long since = System.nanoTime() - call.age().toNanos();
-      return Optional.of(new Trouble(call.number, since, 0, null));
+    Attempt attempt = running;
+    if (attempt != null && attempt.call.age().compareTo(RunningCalls.PATIENCE) > 0) {
+      long since = System.nanoTime() - attempt.call.age().toNanos();
+      return Optional.of(new Trouble(attempt.events, since, 0, null));
     }
     return Optional.ofNullable(failing);
   }
@@ -126,19 +153,28 @@ final class FeedConsumer implements EventCursor.Receiver {
   /// Whether the log has moved past the event that the consumer is stuck on, as after a skip.
   boolean isOvertaken() {
     long recorded = monitor.summary().consumers().getOrDefault(name, 0L);
-    RunningCalls.Call call = running;
+    Attempt attempt = running;
     Trouble failed = failing;
-    return (call != null && call.number <= recorded)
-        || (failed != null && failed.number <= recorded);
+    return (attempt != null && attempt.events.first <= recorded)
+        || (failed != null && failed.events.first <= recorded);
   }
 
   /// Interrupts the current call, and returns a consumer to take this one's place.
   FeedConsumer replace() {
-    RunningCalls.Call call = running;
-    if (call != null) {
-      call.interrupt();
+    Attempt attempt = running;
+    var next = new FeedConsumer(name, node, monitor, action, recorder, wake);
+    next.isolated = isolated;
+    if (attempt != null) {
+      next.isolate(attempt.events);
+      attempt.call.interrupt();
     }
-    return new FeedConsumer(name, node, monitor, action, recorder, wake);
+    return next;
+  }
+
+  private void isolate(Range events) {
+    if (events.isBatch() || !isolated.contains(events.first)) {
+      isolated = events;
+    }
   }
 
   /// Whether a position is on its way into the log.
@@ -155,13 +191,18 @@ final class FeedConsumer implements EventCursor.Receiver {
   }
 
   @Override
-  public void accept(long number, FeedEvent event) throws Exception {
+  public int batchSize(long first) {
+    return isolated.contains(first) ? 1 : action.batchSize(first);
+  }
+
+  @Override
+  public void accept(long first, List<FeedEvent> events) throws Exception {
     wake.run(); // to record the previous event, in case this one takes long
     identity.begin();
-    attempted = number;
-    try (var call = monitor.calls.begin(RunningCalls.Kind.CONSUMER, name, number)) {
-      running = call;
-      action.accept(number, event);
+    attempted = new Range(first, first + events.size() - 1);
+    try (var call = monitor.calls.begin(RunningCalls.Kind.CONSUMER, name, first)) {
+      running = new Attempt(attempted, call);
+      action.accept(first, events);
     } finally {
       running = null;
       ConsumerCall.end();
@@ -174,20 +215,35 @@ final class FeedConsumer implements EventCursor.Receiver {
   public boolean retries(Throwable failure) {
     monitor.consumerFailures.increment();
     CommandType.noteFailure(identity, failure);
+    Range events = attempted;
+    isolate(events);
+    if (events.isBatch()) {
+      // No event is blamed, and there is no backoff, until one has failed alone.
+      attempted = new Range(events.first, events.first);
+      log(
+          events,
+          "a batch of %d events is repeated one by one".formatted(events.last - events.first + 1),
+          failure);
+      return true;
+    }
     Trouble before = failing;
     String cause = failure.getClass().getName();
     failing =
-        before != null && before.number == attempted
-            ? new Trouble(attempted, before.since, before.failures + 1, cause)
-            : new Trouble(attempted, System.nanoTime(), 1, cause);
-    monitor.log.report(
-        "consumer-failed",
-        name,
-        () -> "consumer=" + name + " number=" + attempted + " detail=\"the event is retried\"",
-        failure);
+        before != null && before.events.equals(events)
+            ? new Trouble(events, before.since, before.failures + 1, cause)
+            : new Trouble(events, System.nanoTime(), 1, cause);
+    log(events, "the event is retried", failure);
     retryAt = node.clock().nanoTime() + retryNanos;
     retryNanos = Math.min(2 * retryNanos, LAST_RETRY_NANOS);
     return true;
+  }
+
+  private void log(Range events, String detail, Throwable failure) {
+    monitor.log.report(
+        events.isBatch() ? "consumer-batch-failed" : "consumer-failed",
+        name,
+        () -> "consumer=%s number=%s detail=\"%s\"".formatted(name, events.first, detail),
+        failure);
   }
 
   @Override

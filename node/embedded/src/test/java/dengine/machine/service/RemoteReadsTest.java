@@ -71,6 +71,6 @@ final class RemoteReadsTest {
     }
 
     @Override
-    public void accept(long number, FeedEvent event) {}
+    public void accept(long number, List<FeedEvent> events) {}
   }
 }
