@@ -115,6 +115,7 @@
     <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.4</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
+    <postgresql.version>42.7.13</postgresql.version>
     <pitest.version>1.30.2</pitest.version>
     <pitest.junit.version>1.2.3</pitest.junit.version>
     <protobuf.version>4.37.1</protobuf.version>
@@ -362,6 +363,11 @@
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.postgresql</groupId>
+        <artifactId>postgresql</artifactId>
+        <version>${postgresql.version}</version>
       </dependency>
       <dependency>
         <groupId>org.rocksdb</groupId>

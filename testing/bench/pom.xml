@@ -52,6 +52,11 @@
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- Not for tests only: dengine-chaos waits by it. -->
     <dependency>
       <groupId>org.awaitility</groupId>

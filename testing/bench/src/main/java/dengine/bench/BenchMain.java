@@ -6,6 +6,7 @@ import dengine.bench.etcd.HistoryCommand;
 import dengine.bench.etcd.ScaleCommand;
 import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Report;
+import dengine.bench.postgres.JdbcCommand;
 import dengine.bench.postgres.PostgresCommand;
 import dengine.bench.suite.EmbeddedThroughput;
 import dengine.bench.suite.HeapUsage;
@@ -40,6 +41,7 @@ import picocli.CommandLine.ScopeType;
       ScaleCommand.class,
       TablesCommand.class,
       PostgresCommand.class,
+      JdbcCommand.class,
       IndexesCommand.class,
       ExportImportCommand.class,
       RestartCommand.class

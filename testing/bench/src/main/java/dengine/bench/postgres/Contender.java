@@ -4,9 +4,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/// A database with three copies of pgbench's tables, and its callers. The benchmark's thread owns
-/// it.
-interface Contender extends AutoCloseable {
+/// A database with three copies of its tables, and its callers. The benchmark's thread owns it.
+///
+/// @param <L> describes a load
+interface Contender<L> extends AutoCloseable {
 
   Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -22,14 +23,14 @@ interface Contender extends AutoCloseable {
   void awaitReady();
 
   /// The load that this database runs for a row of the report.
-  Load equivalent(Load row);
+  L equivalent(L row);
 
-  void warmUp(List<Load> loads, Duration time);
+  void warmUp(List<L> loads, Duration time);
 
   /// Measures one slot, after a lead-in.
-  Usage measure(Load load, int seconds);
+  Usage measure(L load, int seconds);
 
-  /// Checks the balances of each copy, and returns the number of acknowledged transactions.
+  /// Checks each copy, and returns the number of acknowledged transactions.
   long verify();
 
   @Override

@@ -2,31 +2,21 @@ package dengine.bench.postgres;
 
 import dengine.bench.postgres.Load.Work;
 import dengine.bench.tables.LoadProcess;
-import dengine.chaos.cluster.Await;
-import dengine.fixtures.process.ChildProcess;
-import dengine.fixtures.process.Launcher;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 
 /// Three embedded nodes with a [Ledger], and their callers, in four JVMs.
-final class LedgerCluster implements Contender {
+final class LedgerCluster implements Contender<Load> {
 
   private static final Duration LEAD_IN = Duration.ofMillis(500);
   private static final int WARM_UP_PASSES = 3;
-
-  /// @param classPath empty, or ends with a separator; it takes precedence over this program's
-  record Jvms(String classPath, List<String> nodeOptions, List<String> clientOptions) {}
 
   private final String name;
   private final String store;
   private final Path directory;
   private final int branches;
   private final Jvms jvms;
-
-  /// The nodes in the order of their ids, and then the client.
-  private final List<LoadProcess> children = new ArrayList<>();
 
   private long acknowledged;
 
@@ -47,39 +37,21 @@ final class LedgerCluster implements Contender {
   public void start() {
     String addresses = LoadProcess.addresses(3);
     for (String id : List.of("1", "2", "3")) {
-      launch(
-          "node" + id,
-          jvms.nodeOptions,
-          LedgerNodeMain.class,
-          addresses,
-          id,
-          store,
-          directory.toString());
+      jvms.startNode(LedgerNodeMain.class, addresses, id, store, directory.toString());
     }
-    launch(
-        "client", jvms.clientOptions, LedgerClientMain.class, addresses, String.valueOf(branches));
+    jvms.startClient(LedgerClientMain.class, addresses, String.valueOf(branches));
     awaitReady();
-    children.getLast().order("fill");
+    jvms.client().order("fill");
   }
 
   @Override
   public Processes processes() {
-    return processesOf(children);
+    return jvms.processes();
   }
 
-  /// A resumed cluster holds an election, but only node 1 has compiled a leader's code.
   @Override
   public void awaitReady() {
-    Await.await("node 1 of " + name + " as the leader", PATIENCE)
-        .until(
-            () -> {
-              int leader =
-                  nodes().stream().map(node -> node.order("catch-up")).toList().indexOf("leader");
-              if (leader > 0) {
-                nodes().get(leader).order("hand-over");
-              }
-              return leader == 0;
-            });
+    jvms.awaitFirstNodeLeads();
   }
 
   @Override
@@ -108,48 +80,20 @@ final class LedgerCluster implements Contender {
   public long verify() {
     Audit.check(
         name,
-        nodes().stream().map(node -> Audit.parse(node.order("audit"))).toList(),
+        jvms.nodes().stream().map(node -> Audit.parse(node.order("audit"))).toList(),
         acknowledged);
     return acknowledged;
   }
 
-  /// Lets the JVMs exit, so that a profiling agent can write its file.
   @Override
   public void close() {
-    processes().signal("CONT");
-    for (LoadProcess child : children.reversed()) {
-      try (child) {
-        child.process().terminate();
-        var _ = child.process().exitsWithin(Duration.ofSeconds(20));
-      }
-    }
-  }
-
-  private void launch(String role, List<String> extra, Class<?> main, String... arguments) {
-    String label = name + "-" + role;
-    // The CPU time of a compiler thread could not be read after it has exited.
-    var options =
-        new ArrayList<>(
-            List.of(
-                "-Xmx3g",
-                "-XX:+UseCompactObjectHeaders",
-                "-XX:-UseDynamicNumberOfCompilerThreads"));
-    if (Runtime.getRuntime().availableProcessors() <= 4) {
-      // As in bin/dengine, less inlining shortens the warm-up.
-      options.addAll(List.of("-XX:FreqInlineSize=50", "-XX:InlineSmallCode=500"));
-    }
-    extra.forEach(option -> options.add(option.replace("{name}", label)));
-    options.addAll(List.of("-cp", jvms.classPath + System.getProperty("java.class.path")));
-    ChildProcess process =
-        Launcher.java(options, main.getName(), arguments).inheritErrors().start();
-    children.add(new LoadProcess(process));
-    System.out.println("  " + label + " is process " + process.pid());
+    jvms.close();
   }
 
   private Usage run(Load load, Duration time) {
     String order =
         "%s %s %s %s".formatted(load.work(), load.callers(), load.connections(), time.toMillis());
-    String[] response = children.getLast().order(order).split(" ", -1);
+    String[] response = jvms.client().order(order).split(" ", -1);
     long operations = Long.parseLong(response[0]);
     if (load.work().writes()) {
       acknowledged += operations;
@@ -158,15 +102,8 @@ final class LedgerCluster implements Contender {
   }
 
   private Usage cpuSoFar() {
-    double client = processesOf(List.of(children.getLast())).cpuSeconds();
-    return new Usage(0, 0, processesOf(nodes()).cpuSeconds(), client, processes().jitSeconds());
-  }
-
-  private List<LoadProcess> nodes() {
-    return children.subList(0, 3);
-  }
-
-  private static Processes processesOf(List<LoadProcess> some) {
-    return new Processes(some.stream().map(LoadProcess::process).toList());
+    double client = Processes.of(List.of(jvms.client())).cpuSeconds();
+    return new Usage(
+        0, 0, Processes.of(jvms.nodes()).cpuSeconds(), client, processes().jitSeconds());
   }
 }

@@ -1,6 +1,5 @@
 package dengine.bench.postgres;
 
-import dengine.api.DEngineException;
 import dengine.bench.tables.BenchNodes;
 import dengine.embedded.EmbeddedEngine;
 import java.io.IOException;
@@ -32,17 +31,8 @@ public final class LedgerNodeMain {
         var _ = engine.service(Ledger.SERVICE).read(ledger -> ledger.branches().size());
         yield engine.isLeader() ? "leader" : "follower";
       }
-      case "hand-over" -> handOver();
+      case "hand-over" -> BenchNodes.handOver(engine);
       default -> throw new IllegalArgumentException("unknown order " + order[0]);
     };
-  }
-
-  private String handOver() {
-    try {
-      engine.admin().transferLeadership(1);
-    } catch (DEngineException e) {
-      System.err.println("node 1 has not taken the leadership yet: " + e.getMessage());
-    }
-    return "done";
   }
 }

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Runs pgbench against [PostgresServers], always with prepared statements.
-final class Pgbench implements Contender {
+final class Pgbench implements Contender<Load> {
 
   /// The contended rows come last, so that their locks are held as briefly as possible.
   private static final String PROCEDURE =
@@ -61,7 +61,6 @@ final class Pgbench implements Contender {
   @Override
   public void start() throws IOException {
     servers.start();
-    System.out.println("  " + servers.sql(0, "SELECT version()"));
     servers.run("pgbench", "--initialize", "--quiet", "--scale=" + branches);
     servers.sql(0, PROCEDURE);
     servers.write("tpcb.sql", script("random(1, " + branches * Ledger.TELLERS_PER_BRANCH + ")"));

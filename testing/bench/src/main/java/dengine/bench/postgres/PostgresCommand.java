@@ -1,30 +1,15 @@
 package dengine.bench.postgres;
 
-import dengine.bench.measure.Report;
 import dengine.bench.postgres.Load.Work;
-import dengine.engine.file.PortableFiles;
-import java.io.File;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /// Runs pgbench's loads on a service with tables, and on PostgreSQL or another build.
 @Command(name = "postgres", description = "TPC-B and point queries on tables, vs PostgreSQL.")
-public final class PostgresCommand implements Callable<Integer> {
+public final class PostgresCommand extends DatabaseCommand<Load> {
 
   private static final List<Load> ROWS =
       List.of(
@@ -42,164 +27,41 @@ public final class PostgresCommand implements Callable<Integer> {
           new Load(Work.LEASE, 64, 1));
 
   private static final List<String> ROW_NAMES = ROWS.stream().map(Load::toString).toList();
-  private static final List<String> STORES = List.of("memory", "rocksdb");
-
-  @Option(
-      names = "--postgres",
-      paramLabel = "DIRECTORY",
-      description = "PostgreSQL's programs. By default, the newest in /usr/lib/postgresql.")
-  @Nullable Path postgres;
-
-  @Option(
-      names = "--baseline",
-      paramLabel = "DIRECTORY",
-      description = "Compare with the jars or classes of another build instead of PostgreSQL.")
-  @Nullable Path baseline;
-
-  @Option(names = "--alone", description = "Run only this build, for example to profile it.")
-  boolean alone;
 
   @Option(names = "--work", paramLabel = "ROW", split = ",", description = "What is measured.")
   List<String> work = ROW_NAMES;
 
-  @Option(names = "--store", paramLabel = "STORE", split = ",", description = "Our stores.")
-  List<String> stores = STORES;
-
   @Option(names = "--scale", paramLabel = "N", description = "Branches, of 100,000 accounts each.")
   int scale = 10;
-
-  @Option(names = "--slots", paramLabel = "N", description = "Measured slots of each side and row.")
-  int slots = 5;
-
-  @Option(names = "--slot-seconds", paramLabel = "S", description = "The length of a slot.")
-  int slotSeconds = 2;
-
-  @Option(
-      names = "--warm-up-seconds",
-      paramLabel = "S",
-      description = "How long each of our clusters warms up, for all rows together.")
-  int warmUpSeconds = 120;
-
-  @Option(
-      names = "--dir",
-      paramLabel = "PATH",
-      description = "Where the data is kept during the run.")
-  Path dir = Path.of(System.getProperty("java.io.tmpdir"));
-
-  @Option(
-      names = "--node-option",
-      paramLabel = "OPTION",
-      description = "A JVM option for our nodes. {name} becomes a name such as memory-node1.")
-  List<String> nodeOptions = new ArrayList<>();
-
-  @Option(
-      names = "--client-option",
-      paramLabel = "OPTION",
-      description = "A JVM option for our client. {name} becomes a name such as memory-client.")
-  List<String> clientOptions = new ArrayList<>();
-
-  /// A shutdown hook reads this list.
-  private final List<Contender> sides = new CopyOnWriteArrayList<>();
-
-  private final Map<Contender, Contender> references = new HashMap<>();
 
   /// For picocli.
   public PostgresCommand() {}
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    Optional<String> mistake = mistake();
-    if (mistake.isPresent()) {
-      System.err.println(mistake.get());
-      return 64;
-    }
-    Path directory = Files.createTempDirectory(dir, "dengine-bench-");
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(directory), "delete-data"));
-    try {
-      // PostgreSQL may run as another user.
-      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx--x--x"));
-      addSides(directory);
-      var rounds = new Rounds(sides, work.stream().map(ROW_NAMES::indexOf).map(ROWS::get).toList());
-      rounds.run(Duration.ofSeconds(warmUpSeconds), slots, slotSeconds);
-      rounds.print(references);
-      new Report(
-              "postgres --scale %s --warm-up-seconds %s --slots %s --slot-seconds %s"
-                  .formatted(scale, warmUpSeconds, slots, slotSeconds))
-          .finish(null);
-    } finally {
-      cleanUp(directory);
-    }
-    return 0;
+  List<Load> rows() {
+    return work.stream().map(ROW_NAMES::indexOf).map(ROWS::get).toList();
   }
 
-  private Optional<String> mistake() {
+  @Override
+  Optional<String> ownMistake() {
     if (!ROW_NAMES.containsAll(work)) {
       return Optional.of("--work is " + work + ", but the rows are " + ROW_NAMES);
     }
-    if (!STORES.containsAll(stores)) {
-      return Optional.of("--store is " + stores + ", but the stores are " + STORES);
-    }
-    if (scale < 1 || slots < 1 || slotSeconds < 1) {
-      return Optional.of("--scale, --slots and --slot-seconds must be at least 1");
-    }
-    if (Stream.of(alone, baseline != null, postgres != null).filter(given -> given).count() > 1) {
-      return Optional.of("use only one of --postgres, --baseline and --alone");
-    }
-    if (!alone && baseline == null && programs().isEmpty()) {
-      return Optional.of(
-          "cannot find PostgreSQL; pass the directory of its initdb with --postgres");
-    }
-    return Stream.concat(Stream.of(dir), Stream.ofNullable(baseline))
-        .filter(path -> !Files.isDirectory(path))
-        .map(path -> path + " is not a directory")
-        .findFirst();
+    return scale < 1 ? Optional.of("--scale must be at least 1") : Optional.empty();
   }
 
-  private Optional<Path> programs() {
-    Stream<Path> candidates =
-        postgres != null
-            ? Stream.of(postgres)
-            : Stream.ofNullable(new File("/usr/lib/postgresql").listFiles())
-                .flatMap(Stream::of)
-                .map(version -> version.toPath().resolve("bin"));
-    return candidates.filter(bin -> Files.isExecutable(bin.resolve("initdb"))).max(Path::compareTo);
+  @Override
+  String title() {
+    return "postgres --scale " + scale;
   }
 
-  private void addSides(Path directory) {
-    Contender reference = null;
-    if (!alone && baseline == null) {
-      reference =
-          new Pgbench(
-              new PostgresServers(programs().orElseThrow(), directory.resolve("postgres")), scale);
-      sides.add(reference);
-    }
-    for (String store : stores.stream().distinct().toList()) {
-      if (baseline != null) {
-        reference =
-            addCluster("baseline-" + store, store, directory, baseline + ":" + baseline + "/*:");
-      }
-      Contender ours = addCluster(store, store, directory, "");
-      if (reference != null) {
-        references.put(ours, reference);
-      }
-    }
+  @Override
+  Contender<Load> postgresSide(PostgresServers servers, Jvms jvms) {
+    return new Pgbench(servers, scale);
   }
 
-  private Contender addCluster(String name, String store, Path directory, String classPath) {
-    var jvms = new LedgerCluster.Jvms(classPath, nodeOptions, clientOptions);
-    sides.add(new LedgerCluster(name, store, directory, scale, jvms));
-    return sides.getLast();
-  }
-
-  /// Synchronized, because after Ctrl-C both the shutdown hook and the main thread get here.
-  private synchronized void cleanUp(Path directory) {
-    if (Files.exists(directory)) {
-      sides.forEach(Contender::close);
-      try {
-        PortableFiles.deleteTree(directory);
-      } catch (IOException e) {
-        throw new UncheckedIOException("cannot delete " + directory, e);
-      }
-    }
+  @Override
+  Contender<Load> clusterSide(String name, String store, Path directory, Jvms jvms) {
+    return new LedgerCluster(name, store, directory, scale, jvms);
   }
 }

@@ -70,6 +70,7 @@ final class PostgresServers implements AutoCloseable {
       launch(standby);
     }
     awaitStandbys();
+    System.out.println("  " + sql(0, "SELECT version()"));
   }
 
   Processes processes() {
@@ -83,6 +84,12 @@ final class PostgresServers implements AutoCloseable {
             .formatted(sql(0, "SELECT pg_current_wal_flush_lsn()"));
     Await.await("PostgreSQL's standbys", Contender.PATIENCE)
         .until(() -> sql(0, query), "quorum\nquorum"::equals);
+  }
+
+  /// The primary's URL, which includes the password.
+  String jdbcUrl() {
+    return "jdbc:postgresql://127.0.0.1:%s/postgres?user=bench&sslmode=disable&password=%s"
+        .formatted(ports.getFirst(), password);
   }
 
   /// Writes a file into the working directory of the programs.

@@ -1,5 +1,6 @@
 package dengine.bench.postgres;
 
+import dengine.bench.tables.LoadProcess;
 import dengine.fixtures.process.ChildProcess;
 import dengine.fixtures.process.Launcher;
 import java.io.File;
@@ -18,6 +19,10 @@ record Processes(List<ChildProcess> roots) {
   /// The position of `utime` after the name in a `stat` file. `stime`, `cutime` and `cstime`
   /// follow it.
   private static final int USER_TIME = 11;
+
+  static Processes of(List<LoadProcess> children) {
+    return new Processes(children.stream().map(LoadProcess::process).toList());
+  }
 
   /// Uses one command, so that no node runs alone and times out. A descendant may have exited
   /// meanwhile, so the command's exit code means nothing.

@@ -13,45 +13,45 @@ import org.jspecify.annotations.Nullable;
 
 /// Lets databases take turns, suspends the others meanwhile, and collects their slots. The
 /// benchmark's thread owns this object.
-final class Rounds {
+final class Rounds<L> {
 
-  private record Series(Contender side, Load load) {}
+  private record Series<L>(Contender<L> side, L load) {}
 
-  private final List<Contender> sides;
-  private final List<Load> rows;
-  private final Map<Series, List<Usage>> slots = new HashMap<>();
-  private @Nullable Contender running;
+  private final List<Contender<L>> sides;
+  private final List<L> rows;
+  private final Map<Series<L>, List<Usage>> slots = new HashMap<>();
+  private @Nullable Contender<L> running;
 
-  Rounds(List<Contender> sides, List<Load> rows) {
+  Rounds(List<Contender<L>> sides, List<L> rows) {
     this.sides = sides;
     this.rows = rows;
   }
 
   void run(Duration warmUp, int rounds, int slotSeconds) throws IOException, InterruptedException {
-    for (Contender side : sides) {
+    for (Contender<L> side : sides) {
       System.out.println("starting " + side.name());
       switchTo(side);
       side.start();
       side.warmUp(loads(side), warmUp.dividedBy(2));
     }
     // The election after the first suspension invalidates compiled code, so it must come early.
-    for (Contender side : sides) {
+    for (Contender<L> side : sides) {
       switchTo(side);
       side.awaitReady();
       side.warmUp(loads(side), warmUp.dividedBy(2));
     }
     for (int round = 1; round <= rounds; round++) {
-      for (Contender side : round % 2 == 0 ? sides : sides.reversed()) {
+      for (Contender<L> side : round % 2 == 0 ? sides : sides.reversed()) {
         switchTo(side);
-        for (Load load : loads(side)) {
+        for (L load : loads(side)) {
           side.awaitReady();
           Usage slot = side.measure(load, slotSeconds);
-          slots.computeIfAbsent(new Series(side, load), _ -> new ArrayList<>()).add(slot);
+          slots.computeIfAbsent(new Series<>(side, load), _ -> new ArrayList<>()).add(slot);
           System.out.printf("round %d: %s %s %.0f/s%n", round, side.name(), load, slot.perSecond());
         }
       }
     }
-    for (Contender side : sides) {
+    for (Contender<L> side : sides) {
       switchTo(side);
       side.awaitReady();
       System.out.printf(
@@ -62,14 +62,14 @@ final class Rounds {
   /// Prints a Markdown table of the totals. A median would drop the slots with a snapshot.
   ///
   /// @param references for each side, the one that its ratio refers to
-  void print(Map<Contender, Contender> references) {
+  void print(Map<Contender<L>, Contender<L>> references) {
     System.out.println();
     System.out.println(
         "| row | side | per second | ratio (range) | servers' CPU, us | client's CPU, us | JIT |");
     System.out.println("|---|---|---|---|---|---|---|");
-    for (Load row : rows) {
-      for (Contender side : sides) {
-        Contender reference = references.get(side);
+    for (L row : rows) {
+      for (Contender<L> side : sides) {
+        Contender<L> reference = references.get(side);
         Usage total = total(slots(side, row));
         System.out.printf(
             Locale.ROOT,
@@ -80,12 +80,12 @@ final class Rounds {
             reference == null ? "-" : ratio(slots(side, row), slots(reference, row)),
             total.serverCpu() * 1e6 / total.operations(),
             total.clientCpu() * 1e6 / total.operations(),
-            total.jitCpu() * 100 / (total.serverCpu() + total.clientCpu()));
+            total.jitPercent());
       }
     }
   }
 
-  private void switchTo(Contender side) throws InterruptedException {
+  private void switchTo(Contender<L> side) throws InterruptedException {
     if (running != null && !running.equals(side)) {
       running.processes().signal("STOP");
       side.processes().signal("CONT");
@@ -95,12 +95,12 @@ final class Rounds {
     running = side;
   }
 
-  private List<Load> loads(Contender side) {
+  private List<L> loads(Contender<L> side) {
     return rows.stream().map(side::equivalent).distinct().toList();
   }
 
-  private List<Usage> slots(Contender side, Load row) {
-    return Objects.requireNonNull(slots.get(new Series(side, side.equivalent(row))));
+  private List<Usage> slots(Contender<L> side, L row) {
+    return Objects.requireNonNull(slots.get(new Series<>(side, side.equivalent(row))));
   }
 
   private static Usage total(List<Usage> slots) {

@@ -25,6 +25,10 @@ record Usage(double operations, double elapsed, double serverCpu, double clientC
         jitCpu - earlier.jitCpu);
   }
 
+  double jitPercent() {
+    return jitCpu * 100 / (serverCpu + clientCpu);
+  }
+
   double perSecond() {
     return operations / elapsed;
   }

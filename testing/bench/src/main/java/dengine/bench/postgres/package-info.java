@@ -1,4 +1,4 @@
-/// Compares a service with tables and PostgreSQL under the loads of pgbench.
+/// Compares a service with tables and PostgreSQL, with remote and with embedded callers.
 @NullMarked
 package dengine.bench.postgres;
 

@@ -1,5 +1,7 @@
 package dengine.bench.tables;
 
+import dengine.api.DEngineException;
+import dengine.embedded.EmbeddedEngine;
 import dengine.engine.spi.MemoryBudget;
 import dengine.fixtures.load.ClosedLoop;
 import dengine.server.config.ServerConfig;
@@ -65,6 +67,16 @@ public record BenchNodes(List<String> addresses, List<String> ids) {
       Runtime.getRuntime().halt(1);
     }
     Runtime.getRuntime().halt(0);
+  }
+
+  /// Tries to make node 1 the leader, and returns the response to that order.
+  public static String handOver(EmbeddedEngine engine) {
+    try {
+      engine.admin().transferLeadership(1);
+    } catch (DEngineException e) {
+      System.err.println("node 1 has not taken the leadership yet: " + e.getMessage());
+    }
+    return "done";
   }
 
   public static ClosedLoop.Totals requireSuccess(ClosedLoop.Totals totals) {

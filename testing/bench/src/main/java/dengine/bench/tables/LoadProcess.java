@@ -53,6 +53,16 @@ public record LoadProcess(ChildProcess process) implements AutoCloseable {
 
   public String order(String line) {
     process.send(line);
+    return awaitResponse(line);
+  }
+
+  /// Has several processes execute an order at the same time, and returns their responses.
+  public static List<String> orderAll(List<LoadProcess> all, String line) {
+    all.forEach(each -> each.process.send(line));
+    return all.stream().map(each -> each.awaitResponse(line)).toList();
+  }
+
+  private String awaitResponse(String line) {
     while (true) {
       String next =
           process
