@@ -203,9 +203,11 @@ public final class Service<S, E> {
   /// sealed interface is no longer needed. Keep the declaration in all later releases. Only for a
   /// service with tables.
   ///
-  /// A component is dropped from each row that is written. A table's rows are kept, so delete them
-  /// in an earlier release. A timer is discarded when it is due, and consumers and subscribers skip
-  /// an event. A value that still contains a removed constant or variant cannot be read.
+  /// A component is dropped from each row that is written. A table's rows are kept, so that a
+  /// rollback still finds them; do not delete them beforehand. Once you no longer need to roll
+  /// back, free their space with `dengine service drop`. A timer is discarded when it is due, and
+  /// consumers and subscribers skip an event. A value that still contains a removed constant or
+  /// variant cannot be read.
   ///
   /// @param type as for [#renamed]
   /// @param storedName the name that it had when it was first stored
