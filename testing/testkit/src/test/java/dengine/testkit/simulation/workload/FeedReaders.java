@@ -23,6 +23,12 @@ final class FeedReaders {
   /// What an event takes in the feed, at most.
   private static final int MAX_EVENT_BYTES = 80;
 
+  /// Nodes take these in turn when they start, so a failover also changes the size.
+  private static final List<Integer> BATCH_SIZES = List.of(3, 1, 64);
+
+  /// One in so many events fails unless it is the first of its call.
+  private static final int BAD_EVENT_INTERVAL = 7;
+
   private final SimulatedCluster cluster;
   private final ServiceHistory history;
   private final ServiceBug bug;
@@ -33,6 +39,7 @@ final class FeedReaders {
   private long consumed = -1;
 
   private long stuckUntil;
+  private int starts;
 
   FeedReaders(SimulatedCluster cluster, ServiceHistory history, ServiceBug bug, long feedBytes) {
     this.cluster = cluster;
@@ -56,18 +63,12 @@ final class FeedReaders {
     if (bug == ServiceBug.CONSUMER_IS_NOT_REGISTERED) {
       return;
     }
-    long[] last = {0};
-    replica.consume(
-        "mail",
-        event -> {
-          history.check(replica.isLeader(), () -> "a follower consumed " + event);
-          history.check(event.number() > last[0], () -> "one node consumed " + event + " again");
-          if (consume(event)) {
-            last[0] = event.number();
-          } else if (bug != ServiceBug.CONSUMER_FAILURE_IS_IGNORED) {
-            throw new IllegalStateException("the mail server is down");
-          }
-        });
+    var mailer = new Mailer(replica, BATCH_SIZES.get(starts++ % BATCH_SIZES.size()));
+    if (mailer.maxEvents == 1) {
+      replica.consume("mail", event -> mailer.send(List.of(event)));
+    } else {
+      replica.consumeBatches("mail", mailer.maxEvents, mailer::send);
+    }
   }
 
   private boolean consume(Event<Changed> event) {
@@ -99,6 +100,48 @@ final class FeedReaders {
 
   boolean subscribersHaveEverything() {
     return subscribers.stream().allMatch(it -> it.position == history.published());
+  }
+
+  /// The consumer of one process.
+  private final class Mailer {
+    private final ServiceReplica<?, Changed> replica;
+    private final int maxEvents;
+    private long lastSent;
+    private long lastOffered;
+
+    Mailer(ServiceReplica<?, Changed> replica, int maxEvents) {
+      this.replica = replica;
+      this.maxEvents = maxEvents;
+    }
+
+    void send(List<Event<Changed>> events) {
+      long first = events.getFirst().number();
+      history.check(replica.isLeader(), () -> "a follower consumed " + events);
+      history.check(first > lastSent, () -> "one node consumed " + events + " again");
+      int permitted = first <= lastOffered ? 1 : maxEvents;
+      history.check(
+          events.size() <= permitted, () -> "a batch exceeds " + permitted + ": " + events);
+      lastOffered = Math.max(lastOffered, events.getLast().number());
+      for (Event<Changed> event : events) {
+        if (event.number() > first && event.number() % BAD_EVENT_INTERVAL == 0) {
+          cluster.coverage().hit("batch failed midway");
+          failUnless(ServiceBug.REST_OF_BATCH_IS_LOST);
+          return;
+        }
+        if (!consume(event)) {
+          failUnless(ServiceBug.CONSUMER_FAILURE_IS_IGNORED);
+          return;
+        }
+      }
+      cluster.coverage().hitIf(events.size() > 1, "batch consumed");
+      lastSent = events.getLast().number();
+    }
+
+    private void failUnless(ServiceBug hidesFailure) {
+      if (bug != hidesFailure) {
+        throw new IllegalStateException("the mail server is down");
+      }
+    }
   }
 
   private final class Subscriber {

@@ -19,6 +19,8 @@ public enum ServiceBug {
   POSITION_IS_INCLUSIVE,
   /// An event counts as processed although the consumer has thrown an exception.
   CONSUMER_FAILURE_IS_IGNORED,
+  /// A batch counts as processed although it has failed after its first events.
+  REST_OF_BATCH_IS_LOST,
   /// The log knows no consumer, so the feed does not wait for it.
   CONSUMER_IS_NOT_REGISTERED,
   /// Each copy of a remote command looks like that of a new caller.

@@ -81,7 +81,13 @@ public final class TablesWorkload implements SystemUnderTest.Workload {
     var running =
         nodes.start(
             parts, release, (host, unreliable) -> bug.around(host, unreliable, parts.process()));
-    running.service().consumeWithIds("audit", this::consume);
+    if (parts.id() % 2 == 0) {
+      running.service().consumeWithIds("audit", this::consume);
+    } else {
+      running
+          .service()
+          .consumeBatches("audit", 8, events -> events.forEach((id, event) -> consume(event, id)));
+    }
     EngineProcess.offerServices(running.engine(), parts, random);
     return running;
   }
