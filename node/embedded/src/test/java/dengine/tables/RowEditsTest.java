@@ -2,6 +2,7 @@ package dengine.tables;
 
 import static dengine.tables.Site.put;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dengine.machine.Row;
 import dengine.proto.v1.ChangeRowsResponse;
@@ -43,6 +44,19 @@ class RowEditsTest {
 
   private long size() {
     return cluster.node(1).service(Site.FIRST).read(site -> site.users().size());
+  }
+
+  @Test
+  void aResponseCountsTheCallsOfTheServiceButNoEdits() {
+    long before = change(put("cy", "c@x", 1)).getServiceCalls();
+    assertThat(change(put("cy", "c@x", 2)).getServiceCalls()).isEqualTo(before);
+
+    cluster.node(1).service(Site.FIRST).submit(new Site.Register("di", "d@x"));
+    assertThat(size()).isEqualTo(4);
+
+    await()
+        .atMost(TablesCluster.PATIENCE)
+        .until(() -> change(put("cy", "c@x", 3)).getServiceCalls() == before + 2);
   }
 
   @Test

@@ -66,6 +66,7 @@ public final class DataCalls implements AutoCloseable {
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private final Queue<ServiceToolCalls> idle = new ConcurrentLinkedQueue<>();
   private final AtomicLong highestId = new AtomicLong();
+  private final Pace pace = new Pace(System::nanoTime, Thread::sleep);
   private volatile boolean aborted;
   private volatile boolean hadUnknownOutcome;
 
@@ -190,6 +191,11 @@ public final class DataCalls implements AutoCloseable {
     return response.getChanged() || hadUnknownOutcome;
   }
 
+  /// How fast rows may be sent, according to the responses so far.
+  Pace pace() {
+    return pace;
+  }
+
   /// Ends all retries.
   void abort() {
     aborted = true;
@@ -208,7 +214,9 @@ public final class DataCalls implements AutoCloseable {
             .addAllChanges(changes)
             .setDryRun(kind == Kind.DRY_RUN)
             .build();
-    return call(kind, node -> changeRows(node, request));
+    ChangeRowsResponse response = call(kind, node -> changeRows(node, request));
+    pace.observe(response);
+    return response;
   }
 
   private static ChangeRowsResponse changeRows(

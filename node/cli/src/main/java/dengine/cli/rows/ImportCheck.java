@@ -99,6 +99,7 @@ final class ImportCheck {
   private void dryRuns(Stream<List<Row>> groups, Consumer<Answer> action) {
     new Pipeline<>(
             Pipeline.MAX_IN_FLIGHT,
+            calls.pace(),
             chunk -> dryRun(chunk, new ArrayList<>()),
             answers -> answers.forEach(action))
         .run(groups.takeWhile(_ -> problems.size() < MAX_PROBLEMS), calls::abort);

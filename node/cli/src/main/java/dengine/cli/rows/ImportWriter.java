@@ -52,7 +52,7 @@ final class ImportWriter {
   }
 
   private void writeAll(int width, Stream<List<Row>> groups) {
-    new Pipeline<>(width, this::write, done -> progress.update("wrote", done, total))
+    new Pipeline<>(width, calls.pace(), this::write, done -> progress.update("wrote", done, total))
         .run(groups, calls::abort);
   }
 

@@ -15,19 +15,21 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Packs rows into chunks, and keeps a few of them in flight. Results are handled in their order,
-/// on the thread that owns the pipeline.
+/// Packs rows into chunks, and keeps a few of them in flight if the [Pace] allows it. Results are
+/// handled in their order, on the thread that owns the pipeline.
 final class Pipeline<T> {
   static final int MAX_IN_FLIGHT = 4;
 
   private final int width;
+  private final Pace pace;
   private final Function<Chunk, T> call;
   private final Consumer<T> results;
   private final Deque<Future<T>> inFlight = new ArrayDeque<>();
 
   /// @param width the most calls in flight
-  Pipeline(int width, Function<Chunk, T> call, Consumer<T> results) {
+  Pipeline(int width, Pace pace, Function<Chunk, T> call, Consumer<T> results) {
     this.width = width;
+    this.pace = pace;
     this.call = call;
     this.results = results;
   }
@@ -40,6 +42,10 @@ final class Pipeline<T> {
       try {
         pack(groups.iterator(), threads);
         awaitAllBut(0);
+      } catch (InterruptedException e) {
+        // The flag stays clear, so that the calls in flight can finish and be counted.
+        abort.run();
+        throw new CommandException(ExitCode.NEGATIVE, "interrupted");
       } catch (RuntimeException failure) {
         abort.run();
         throw failure;
@@ -47,7 +53,8 @@ final class Pipeline<T> {
     }
   }
 
-  private void pack(Iterator<List<Row>> groups, ExecutorService threads) {
+  private void pack(Iterator<List<Row>> groups, ExecutorService threads)
+      throws InterruptedException {
     List<List<Row>> packed = new ArrayList<>();
     int rows = 0;
     long bytes = 0;
@@ -70,14 +77,18 @@ final class Pipeline<T> {
     send(packed, threads);
   }
 
-  private void send(List<List<Row>> groups, ExecutorService threads) {
+  private void send(List<List<Row>> groups, ExecutorService threads) throws InterruptedException {
     if (!groups.isEmpty()) {
       awaitAllBut(width - 1);
-      inFlight.add(threads.submit(() -> call.apply(new Chunk(groups))));
+      if (pace.isInUse()) {
+        awaitAllBut(0);
+        pace.rest();
+      }
+      inFlight.add(threads.submit(() -> pace.time(() -> call.apply(new Chunk(groups)))));
     }
   }
 
-  private void awaitAllBut(int calls) {
+  private void awaitAllBut(int calls) throws InterruptedException {
     try {
       if (Thread.interrupted()) {
         throw new InterruptedException();
@@ -87,9 +98,6 @@ final class Pipeline<T> {
       }
     } catch (ExecutionException e) {
       throw e.getCause() instanceof RuntimeException known ? known : new IllegalStateException(e);
-    } catch (InterruptedException e) {
-      // The flag stays clear, so that the calls in flight can finish and be counted.
-      throw new CommandException(ExitCode.NEGATIVE, "interrupted");
     }
   }
 }

@@ -93,6 +93,11 @@ public final class ServiceMonitor {
     return reads;
   }
 
+  /// The number of queries of all types that this node has served.
+  public long queryCalls() {
+    return reads.calls() + queries.values().stream().mapToLong(CommandStats::calls).sum();
+  }
+
   /// The type of a command that the service has.
   public CommandType typeOf(Object command) {
     return Objects.requireNonNull(commandTypes.get(command.getClass()));

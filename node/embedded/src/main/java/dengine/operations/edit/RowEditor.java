@@ -35,13 +35,19 @@ public final class RowEditor implements Editor {
   private final Map<String, TableType> classes = new HashMap<>();
   private final boolean lacksParts;
   private final LongSupplier freeBytes;
+  private final LongSupplier serviceCalls;
 
   /// @param lacksParts whether rows may have components that the release does not know
   public RowEditor(
-      StoredTables tables, StateType<?> release, boolean lacksParts, LongSupplier freeBytes) {
+      StoredTables tables,
+      StateType<?> release,
+      boolean lacksParts,
+      LongSupplier freeBytes,
+      LongSupplier serviceCalls) {
     this.tables = tables;
     this.lacksParts = lacksParts;
     this.freeBytes = freeBytes;
+    this.serviceCalls = serviceCalls;
     release.tables().forEach(table -> classes.put(table.storedName(), table));
   }
 
@@ -121,6 +127,7 @@ public final class RowEditor implements Editor {
     }
     return response
         .setFreeBytes(freeBytes.getAsLong())
+        .setServiceCalls(serviceCalls.getAsLong())
         .setCheckedByApplication(
             rows.stream().allMatch(row -> classes.containsKey(row.table().storedName())))
         .build();

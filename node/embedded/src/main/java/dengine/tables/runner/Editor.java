@@ -19,15 +19,20 @@ public interface Editor {
   interface Factory {
     /// For a runner that no operator can reach.
     Factory NONE =
-        (tables, release, lacksParts, freeBytes) -> {
+        (tables, release, lacksParts, freeBytes, serviceCalls) -> {
           throw new IllegalStateException("this runner accepts no edits");
         };
 
     /// Creates an editor.
     ///
     /// @param lacksParts whether rows may have components that the release does not know
+    /// @param serviceCalls counts the commands, timers and queries that this leader has run
     Editor create(
-        StoredTables tables, StateType<?> release, boolean lacksParts, LongSupplier freeBytes);
+        StoredTables tables,
+        StateType<?> release,
+        boolean lacksParts,
+        LongSupplier freeBytes,
+        LongSupplier serviceCalls);
   }
 
   /// Adds the changes to the private writes of a call. This may run the application's code.

@@ -75,6 +75,9 @@ final class Epoch<S, E> {
   /// Null until an edit needs it, and after a drop.
   private @Nullable Editor editor;
 
+  /// The number of commands and timers that have run.
+  private long handlerCalls;
+
   /// Alternates, so that neither kind of timer can starve the other.
   private boolean wallClockFirst;
 
@@ -164,7 +167,8 @@ final class Epoch<S, E> {
                   StoredTables.read(rows.layer),
                   service.state().type(),
                   release.lacksParts(),
-                  space::room);
+                  space::room,
+                  () -> handlerCalls + monitor.queryCalls());
     }
     return new HandlerCall.OfEdit(request, edit, editor);
   }
@@ -244,6 +248,7 @@ final class Epoch<S, E> {
   void finish(HandlerCall<S, E> call, @Nullable Throwable thrown, long now) {
     Ending ending = end(call, thrown, now);
     background.called(call.startedAt, now);
+    handlerCalls += call.source instanceof HandlerCall.OfEdit ? 0 : 1;
     // A refusal needs no batch, but only a batch drops the results that may be taking the space.
     rows.open.isNeeded |= ending instanceof Refused && callers.exceeds(space.keptResultBytes());
     switch (call.source) {
