@@ -86,6 +86,8 @@ public record Depot(Table<Long, Parcel> waiting, Table<Long, Parcel> delivered, 
           .forbidOutsideWrites()
           .timeLimit(Expect.TIMEOUT);
 
+  public static final Service<Depot, Tracking> ON_CALLING_THREAD = SERVICE.queriesOnCallingThread();
+
   /// Checks the weight last, so that a rejection has writes to discard.
   private Long accept(Accept accept, Context<Tracking> context) {
     long id = lastId.update(0L, last -> last + 1);

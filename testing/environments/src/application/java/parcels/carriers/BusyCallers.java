@@ -5,6 +5,7 @@ import dengine.api.Client;
 import dengine.api.ReadPolicy;
 import dengine.api.WatchEvent;
 import dengine.api.service.ServiceClient;
+import dengine.machine.Service;
 import dengine.recipes.DistributedLock;
 import dengine.recipes.Holding;
 import java.time.Duration;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import parcels.Depot;
 import parcels.Depot.Recall;
 import parcels.Depot.Tracking;
 import parcels.Depot.Waiting;
@@ -23,6 +25,7 @@ import support.Expect;
 /// their calls. Jobs on platform threads must still be served, and their locks renewed.
 public final class BusyCallers {
   private static final int BURSTS = 50;
+  private static final int BURSTS_ON_CALLING_THREAD = 15;
   private static final int REQUESTS_BETWEEN_BURSTS = 200;
   private static final int CARRIERS = Integer.getInteger("jdk.virtualThreadScheduler.parallelism");
 
@@ -36,24 +39,28 @@ public final class BusyCallers {
   private final Set<Bytes> seenKeys = ConcurrentHashMap.newKeySet();
   private volatile boolean isBurst;
 
-  private BusyCallers(Nodes nodes) {
+  private BusyCallers(Nodes nodes, Service<Depot, Tracking> service) {
     keys = nodes.leader().client();
-    depot = nodes.depot();
+    depot = nodes.leader().service(service);
   }
 
   public static void main(String[] arguments) {
     try (Nodes nodes = Nodes.single(arguments[0], Store.MEMORY)) {
-      new BusyCallers(nodes).run();
+      new BusyCallers(nodes, Depot.SERVICE).run(BURSTS);
+    }
+    try (Nodes nodes =
+        new Nodes(arguments[0] + "/direct", Store.MEMORY).start(Depot.ON_CALLING_THREAD)) {
+      new BusyCallers(nodes, Depot.ON_CALLING_THREAD).run(BURSTS_ON_CALLING_THREAD);
     }
   }
 
-  private void run() {
+  private void run(int bursts) {
     try (Holding lasting = DistributedLock.of(keys, "job").withTimeToLive(Expect.TIMEOUT).lock();
         var watch = keys.watchPrefix("/locks/job")) {
       watch.listen(this::countRenewal);
       Requests requests = new Requests(this::serve);
       try {
-        for (int i = 0; i < BURSTS; i++) {
+        for (int i = 0; i < bursts; i++) {
           burst(requests, "job-" + i);
         }
       } finally {

@@ -4,7 +4,9 @@ import dengine.api.Client;
 import dengine.api.ReadPolicy;
 import dengine.recipes.DistributedLock;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
+import parcels.Depot;
 import parcels.Depot.Accept;
 import parcels.Depot.Recall;
 import parcels.Depot.Waiting;
@@ -32,6 +34,20 @@ public final class PinnedCallers {
       repeat(2_000, number -> depot.submit(new Recall(number)));
       repeat(1_000, number -> remote.submit(new Recall(number)));
       repeat(1_000, number -> DistributedLock.of(keys, "cart-" + number).lock().close());
+    }
+    try (Nodes nodes = new Nodes(arguments[0] + "/direct", Store.ROCKSDB)) {
+      var depot = nodes.start(Depot.ON_CALLING_THREAD).leader().service(Depot.ON_CALLING_THREAD);
+      depot.submit(new Accept(Parcel.labeled("a")));
+
+      for (ReadPolicy policy : ReadPolicy.values()) {
+        repeat(
+            10_000,
+            number -> {
+              Expect.equal(depot.query(new Waiting(), policy), 1L);
+              // Such a query may never park, which would leave the other threads no carrier.
+              LockSupport.parkNanos(1);
+            });
+      }
     }
   }
 

@@ -15,7 +15,8 @@ import parcels.Parcel;
 import parcels.Store;
 import support.Expect;
 
-/// Rows, cells, indexes and idempotency keys on each store, before and after a restart.
+/// Rows, cells, indexes and idempotency keys on each store, before and after a restart, and with
+/// queries on the calling thread.
 public final class TablesAndIndexes {
   private TablesAndIndexes() {}
 
@@ -29,6 +30,10 @@ public final class TablesAndIndexes {
         expectContents(nodes.depot());
 
         expectContents(nodes.start(Depot.SERVICE).depot());
+
+        var direct = nodes.start(Depot.ON_CALLING_THREAD).leader().service(Depot.ON_CALLING_THREAD);
+        expectContents(direct);
+        Expect.equal(direct.read(state -> Thread.currentThread()), Thread.currentThread());
       }
     }
   }

@@ -17,7 +17,7 @@ import parcels.Nodes;
 import parcels.Parcel;
 import support.Expect;
 
-/// Timers, subscribers and a consumer continue when the leader stops.
+/// Timers, subscribers and consumers continue when the leader stops.
 public final class TimersAndEvents {
   private TimersAndEvents() {}
 
@@ -25,11 +25,17 @@ public final class TimersAndEvents {
     List<Tracking> local = new CopyOnWriteArrayList<>();
     Map<String, Tracking> remoteById = new ConcurrentHashMap<>();
     Map<String, Tracking> consumedById = new ConcurrentHashMap<>();
+    Map<String, Tracking> batchedById = new ConcurrentHashMap<>();
     try (Nodes nodes = Nodes.three(arguments[0]);
         var remote = nodes.remoteDepot().connect()) {
       for (EmbeddedEngine node : nodes.all()) {
         node.service(Depot.SERVICE)
             .consumeWithIds("mail", (event, id) -> consumedById.put(id, event.value()));
+        node.service(Depot.SERVICE)
+            .consumeBatches(
+                "archive",
+                3,
+                events -> events.forEach((id, event) -> batchedById.put(id, event.value())));
       }
       EmbeddedEngine leader = nodes.leader();
       var survivor = nodes.all().get(leader.nodeId() == 1 ? 1 : 0).service(Depot.SERVICE);
@@ -54,6 +60,7 @@ public final class TimersAndEvents {
               new Delivered(second)));
       Expect.equal(Set.copyOf(remoteById.values()), Set.copyOf(local));
       Expect.equal(consumedById, remoteById);
+      Expect.eventually("the batches have all events", () -> batchedById.equals(remoteById));
       Expect.equal(survivor.read(depot -> depot.delivered().size()), 2L);
     }
   }

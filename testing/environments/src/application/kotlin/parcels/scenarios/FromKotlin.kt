@@ -6,13 +6,14 @@ import dengine.api.service.UniqueIndexException
 import dengine.machine.Service
 import dengine.machine.Table
 import dengine.machine.TableIndex
+import java.util.concurrent.CopyOnWriteArrayList
 import parcels.HttpCaller
 import parcels.Nodes
 import parcels.Store
 import support.Expect
 import support.Script
 
-/** A service in Kotlin with an index, rejection codes, and nullable components over HTTP. */
+/** A service in Kotlin with an index, rejection codes, a consumer, and nulls over HTTP. */
 object FromKotlin {
   data class Locker(val owner: String, val note: String?)
 
@@ -21,10 +22,13 @@ object FromKotlin {
   @JvmRecord
   data class Rent(val number: Int, val owner: String, val note: String?) : Command<Locker>
 
+  @JvmRecord data class Rented(val number: Int)
+
   private val service =
-    Service.transactional("lockers", Lockers::class.java)
+    Service.transactional("lockers", Lockers::class.java, Rented::class.java)
       .index(TableIndex.unique("byNumber", "owner"))
-      .command(Rent::class.java) { lockers, rent, _ ->
+      .command(Rent::class.java) { lockers, rent, context ->
+        context.publish(Rented(rent.number))
         try {
           Locker(rent.owner, rent.note).also { lockers.byNumber.put(rent.number, it) }
         } catch (_: UniqueIndexException) {
@@ -48,6 +52,13 @@ object FromKotlin {
       }
       val stored = nodes.leader().service(service).read { it.byNumber.rows().toList() }
       Expect.equal(stored.map { it.value() }, listOf(Locker("ada", null), Locker("bob", null)))
+
+      val batches = CopyOnWriteArrayList<List<Int>>()
+      nodes.leader().service(service).consumeBatches("keys", 10) { events ->
+        batches.add(events.map { (_, event) -> event.value().number })
+      }
+      Expect.eventually("a batch has arrived") { batches.isNotEmpty() }
+      Expect.equal(batches.toList(), listOf(listOf(1, 2)))
     }
   }
 }
