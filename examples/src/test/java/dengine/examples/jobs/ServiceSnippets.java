@@ -1,12 +1,15 @@
 package dengine.examples.jobs;
 
+import dengine.api.service.Event;
 import dengine.client.ReplicaClient;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EmbeddedService;
 import dengine.examples.jobs.JobQueue.Add;
 import dengine.examples.jobs.JobQueue.JobEvent;
 import dengine.examples.jobs.JobQueue.Unfinished;
 import dengine.server.config.ServerConfig;
 import java.nio.file.Path;
+import java.util.Map;
 
 /// Snippets from the manual that the example lacks. Compiling them keeps them up to date.
 final class ServiceSnippets {
@@ -23,5 +26,9 @@ final class ServiceSnippets {
       long left = queue.query(new Unfinished()); // linearizable, unless you pass a ReadPolicy
       System.out.println("added job " + id + " of " + left);
     }
+  }
+
+  static <E> void batches(EmbeddedService<?, E> queue, Map<String, Event<E>> archive) {
+    queue.consumeBatches("archive", 64, eventsById -> archive.putAll(eventsById));
   }
 }
