@@ -13,6 +13,7 @@ import dengine.bench.suite.HeapUsage;
 import dengine.bench.suite.RestartCommand;
 import dengine.bench.suite.ServerThroughput;
 import dengine.bench.tables.ExportImportCommand;
+import dengine.bench.tables.ImportCommand;
 import dengine.bench.tables.IndexesCommand;
 import dengine.bench.tables.TablesCommand;
 import java.nio.file.Path;
@@ -44,6 +45,7 @@ import picocli.CommandLine.ScopeType;
       JdbcCommand.class,
       IndexesCommand.class,
       ExportImportCommand.class,
+      ImportCommand.class,
       RestartCommand.class
     })
 public final class BenchMain {

@@ -2,10 +2,12 @@ package dengine.bench.tables;
 
 import dengine.api.AsyncClient;
 import dengine.api.Bytes;
+import dengine.api.ReadPolicy;
 import dengine.api.service.ServiceClient;
 import dengine.bench.cluster.BenchCluster;
 import dengine.bench.tables.Accounts.Count;
 import dengine.bench.tables.Accounts.Open;
+import dengine.chaos.cluster.Await;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedNode;
 import dengine.embedded.ServiceReplica;
@@ -16,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -74,6 +77,7 @@ public final class BankNodesMain {
       case "count" -> String.valueOf(members.getFirst().bank.query(new Count()));
       case "open" -> open(numbers[0], numbers[1]);
       case "fill" -> fill(numbers[0]);
+      case "growth" -> transferDuringGrowth(numbers[0], numbers[1], numbers[2]);
       default -> run(order[0], numbers[0], numbers[1], Duration.ofMillis(numbers[2]));
     };
   }
@@ -96,6 +100,28 @@ public final class BankNodesMain {
             1000, caller -> client.put(Bytes.of(Accounts.name((int) caller.sequence())), VALUE))
         .fill(keys);
     return "filled";
+  }
+
+  /// Returns the transfers per second from the first new row until the table has `rows` rows. This
+  /// leaves out the time in which an import starts and checks its file.
+  private String transferDuringGrowth(int inFlight, int accounts, int rows) {
+    var bank = member(true).bank;
+    Callable<Long> count = () -> bank.query(new Count(), ReadPolicy.EVENTUAL);
+    var imported =
+        Await.await("imported rows", LoadProcess.PATIENCE).pollInterval(Duration.ofMillis(10));
+    long initial = bank.query(new Count());
+    var loop =
+        ClosedLoop.futures(inFlight, caller -> bank.submitAsync(Accounts.random(caller, accounts)));
+    try (ClosedLoop.Run run = loop.start()) {
+      if (imported.until(count, now -> now > initial) == rows) {
+        throw new IllegalStateException("the import is too short to measure; raise --keys");
+      }
+      ClosedLoop.Totals first = run.totals();
+      imported.until(count, now -> now == rows);
+      ClosedLoop.Totals last = BenchNodes.requireSuccess(run.totals());
+      long nanos = last.elapsed().minus(first.elapsed()).toNanos();
+      return String.valueOf((last.succeeded() - first.succeeded()) * 1e9 / nanos);
+    }
   }
 
   private static AsyncClient keysOf(Member member) {
