@@ -70,6 +70,16 @@ final class ExamplesTest {
   }
 
   @Test
+  @Tag("slow")
+  void trainingRunNeverOpensExistingData() {
+    String training = "dengine.examples.jobs.Training";
+
+    List<String> printed = List.of(java(training), java(training));
+
+    assertThat(printed).allSatisfy(run -> assertThat(run).endsWith("unfinished jobs: 1\n"));
+  }
+
+  @Test
   void manualSectionsMatchTheirExamples() throws IOException {
     assertSectionShows("keys-and-transactions.md", "Transactions", "TransactionExample.java", 1);
     assertSectionShows("watches.md", "Watching keys", "WatchExample.java", 1);
