@@ -60,7 +60,10 @@ public final class EtcdCommand implements Callable<Integer> {
     LARGE,
     /// On a new cluster, so that a restart has only the small keys to load.
     FAILOVER,
+    /// A catch-up and restarts from a finished snapshot.
     RECOVERY,
+    /// A catch-up and a restart before any snapshot is finished.
+    REPLAY,
     /// A snapshot for a follower. Only measured with a delay.
     TRANSFER,
     /// Unary puts in long slots.
@@ -116,7 +119,7 @@ public final class EtcdCommand implements Callable<Integer> {
   @Option(names = "--transfer", paramLabel = "MB", description = "The size for `transfer`.")
   int transferSize = 200;
 
-  @Option(names = "--stored", paramLabel = "N", description = "Keys that `recovery` stores.")
+  @Option(names = "--stored", paramLabel = "N", description = "Keys of `recovery` and `replay`.")
   int keys = 1_000_000;
 
   @Option(
@@ -177,7 +180,9 @@ public final class EtcdCommand implements Callable<Integer> {
     }
     for (String store : stores) {
       run(store, nodes, EnumSet.range(Work.IDLE, Work.LARGE));
-      run(store, nodes, Set.of(Work.FAILOVER, Work.RECOVERY));
+      run(store, nodes, Set.of(Work.FAILOVER));
+      run(store, nodes, Set.of(Work.RECOVERY));
+      run(store, nodes, Set.of(Work.REPLAY));
       if (roundTripMillis > 0) {
         run(store, nodes, Set.of(Work.TRANSFER));
       } else if (work.equals(List.of(Work.TRANSFER))) {
@@ -205,9 +210,15 @@ public final class EtcdCommand implements Callable<Integer> {
     }
     Map<String, String> settings = new HashMap<>(Map.of("DENGINE__STORAGE__STATE_MACHINE", store));
     Map<String, String> ofEtcd = Map.of();
-    if (group.contains(Work.TRANSFER)) { // neither side may send its log instead
+    if (group.contains(Work.TRANSFER) || group.contains(Work.RECOVERY)) {
+      // Neither side may send its log instead of a snapshot.
       settings.put("DENGINE__RAFT__SNAPSHOT__RETAINED_LOG_ENTRIES", "0");
       ofEtcd = Map.of("ETCD_SNAPSHOT_COUNT", "100", "ETCD_SNAPSHOT_CATCHUP_ENTRIES", "10");
+    } else if (group.contains(Work.REPLAY)) {
+      settings.put("DENGINE__RAFT__SNAPSHOT__ENABLE", "false");
+      ofEtcd =
+          Map.of(
+              "ETCD_SNAPSHOT_COUNT", "1000000000", "ETCD_SNAPSHOT_CATCHUP_ENTRIES", "1000000000");
     }
     Duration roundTrip = Duration.ofMillis(roundTripMillis);
     var program = new ServerProgram.Dengine(store, ServerProgram.Dengine.LAUNCHER, settings);
@@ -219,7 +230,7 @@ public final class EtcdCommand implements Callable<Integer> {
     try (var other = new ServerCluster(reference, size, directory, roundTrip);
         var ours = new ServerCluster(program, size, directory, roundTrip)) {
       ClusterPair clusters = ClusterPair.suspended(ours, other);
-      if (group.contains(Work.PUT) || group.contains(Work.FAILOVER)) {
+      if (EnumSet.range(Work.IDLE, Work.REPLAY).containsAll(group)) {
         boolean warmUp = kinds.stream().anyMatch(Work::needsWarmCluster);
         clusters.inTurns(cluster -> prepare(cluster, warmUp));
       }
@@ -270,7 +281,7 @@ public final class EtcdCommand implements Callable<Integer> {
       case TLS -> throw new IllegalArgumentException("TLS starts its own clusters");
       case LEASE -> leases(clusters);
       case FAILOVER -> RecoveryTimes.failover(clusters, options.slots(), nativeClient);
-      case RECOVERY -> RecoveryTimes.recovery(clusters, keys);
+      case RECOVERY, REPLAY -> RecoveryTimes.recovery(clusters, keys, kind == Work.RECOVERY);
       case TRANSFER -> RecoveryTimes.transfer(clusters, transferSize);
       case SUSTAINED -> sustained.unary(clusters);
       case CLIENT -> sustained.client(clusters, 100);

@@ -68,8 +68,11 @@ final class RecoveryTimes {
     return new Failover(pause, restart);
   }
 
-  /// A follower misses the load of all keys and catches up. Then it is killed, and shut down.
-  static void recovery(ClusterPair clusters, int keys) throws Exception {
+  /// A follower misses the load of all keys and catches up. Then it is killed and restarted.
+  ///
+  /// @param snapshot whether it gets a snapshot of all keys instead of the log. The settings of the
+  ///     clusters must rule out the alternative.
+  static void recovery(ClusterPair clusters, int keys, boolean snapshot) throws Exception {
     Map<String, List<Double>> results = new LinkedHashMap<>();
     clusters.inTurns(
         cluster -> {
@@ -85,19 +88,27 @@ final class RecoveryTimes {
           cluster.kill(follower);
           long start = System.nanoTime();
           cluster.atLeader().fill(keys);
-          report.accept("load of " + keys + " keys", secondsSince(start));
-          report.accept("catch-up", restart.getAsDouble());
+          if (!snapshot) {
+            report.accept("load of " + keys + " keys", secondsSince(start));
+          } else if (cluster.isDengine()) {
+            cluster.client().admin().createSnapshot();
+          }
+          cluster.awaitIdle();
+          String source = snapshot ? ", with a snapshot" : ", without a snapshot";
+          report.accept("catch-up" + source, restart.getAsDouble());
           cluster.kill(follower);
-          report.accept("restart after a kill", restart.getAsDouble());
-          cluster.stop(follower);
-          report.accept("restart after a clean shutdown", restart.getAsDouble());
+          report.accept("restart after a kill" + source, restart.getAsDouble());
+          if (snapshot) {
+            cluster.stop(follower);
+            report.accept("restart after a clean shutdown", restart.getAsDouble());
+          }
         });
     results.forEach((what, seconds) -> clusters.print(what + ", s", seconds));
   }
 
   /// A follower misses a load, and needs a snapshot. The transfer is timed at the proxy, from its
   /// first MB until the size of the data has passed. etcd syncs the file only after that, so the
-  /// time until the follower serves a write is printed too.
+  /// time from the follower's start until it serves a write is printed too.
   static void transfer(ClusterPair clusters, int megabytes) throws Exception {
     List<Double> seconds = new ArrayList<>();
     List<Double> untilServing = new ArrayList<>();
@@ -116,15 +127,16 @@ final class RecoveryTimes {
           cluster.awaitIdle();
           long before = cluster.bytesSentTo(follower);
           cluster.restart(follower);
+          long launched = System.nanoTime();
           awaitBytes(cluster, follower, before + MB);
           long start = System.nanoTime();
           awaitBytes(cluster, follower, before + (long) megabytes * MB);
           seconds.add(secondsSince(start));
           await(cluster, follower, ServerCluster.PATIENCE, calls -> calls.put(0));
-          untilServing.add(secondsSince(start));
+          untilServing.add(secondsSince(launched));
         });
     clusters.print("transfer of " + megabytes + " MB, s", seconds);
-    clusters.print("the same until the follower serves a write, s", untilServing);
+    clusters.print("from the follower's start until it serves a write, s", untilServing);
   }
 
   private static void awaitBytes(ServerCluster cluster, int node, long bytes) {
