@@ -63,6 +63,7 @@ final class CallingThreadTest {
 
       assertThatThrownBy(() -> notes.read(state -> notes.query(new ThreadId())))
           .isInstanceOf(ServiceFailedException.class)
+          .cause()
           .hasMessageContaining("cannot call its own service");
       assertThatThrownBy(() -> notes.read(state -> state.texts).get(1))
           .hasMessageContaining("valid only during");
