@@ -30,11 +30,21 @@ record SnapshotRows(ReadSnapshot snapshot, RocksChangeLog.Failures failures) imp
           KeyValue record = row.keyValue();
           return visitor.test(record.key().unsafeArray(), record.value().unsafeArray());
         };
+    scan(from, to, descending, Row.Detail.VALUE, rows);
+  }
+
+  @Override
+  public void visitKeys(byte[] from, byte[] to, boolean descending, Predicate<byte[]> visitor) {
+    scan(from, to, descending, Row.Detail.KEY, row -> visitor.test(row.key().unsafeArray()));
+  }
+
+  private void scan(
+      byte[] from, byte[] to, boolean descending, Row.Detail detail, Predicate<Row> rows) {
     try {
       snapshot.forEachRecord(
           KeyRange.of(Bytes.wrap(from), Bytes.wrap(to)),
           descending ? Direction.DESCENDING : Direction.ASCENDING,
-          () -> Row.Detail.VALUE,
+          () -> detail,
           rows);
     } catch (StorageException unreadable) {
       throw reported(unreadable);

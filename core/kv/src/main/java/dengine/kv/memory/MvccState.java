@@ -40,6 +40,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The state of a [dengine.kv.KvStore] under multi-version concurrency control (MVCC): one thread
@@ -348,6 +349,23 @@ public final class MvccState {
     @Override
     public void visit(
         byte[] from, byte[] to, boolean descending, BiPredicate<byte[], byte[]> visitor) {
+      scan(
+          from,
+          to,
+          descending,
+          (key, record) -> visitor.test(key, verifiedValue(record.slab, record.at)));
+    }
+
+    @Override
+    public void visitKeys(byte[] from, byte[] to, boolean descending, Predicate<byte[]> visitor) {
+      scan(from, to, descending, (key, record) -> visitor.test(key));
+    }
+
+    private void scan(
+        byte[] from,
+        byte[] to,
+        boolean descending,
+        BiPredicate<byte[], VersionedRecords.Cursor> visitor) {
       VersionedRecords.Cursor record = records.new Cursor(revision.revision());
       IntPredicate slots =
           slot -> {
@@ -357,7 +375,7 @@ public final class MvccState {
                 descending
                     ? Arrays.compareUnsigned(key, from) >= 0
                     : Arrays.compareUnsigned(key, to) < 0;
-            return inRange && visitor.test(key, verifiedValue(record.slab, record.at));
+            return inRange && visitor.test(key, record);
           };
       var unused =
           descending

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Bounds the memory that the open [RowView]s of a store keep alive. The application's code decides
@@ -149,6 +150,16 @@ public final class RowReaders {
       lock.lock();
       try {
         rows().visit(from, to, descending, visitor);
+      } finally {
+        endRead();
+      }
+    }
+
+    @Override
+    public void visitKeys(byte[] from, byte[] to, boolean descending, Predicate<byte[]> visitor) {
+      lock.lock();
+      try {
+        rows().visitKeys(from, to, descending, visitor);
       } finally {
         endRead();
       }

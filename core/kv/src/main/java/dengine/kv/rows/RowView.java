@@ -1,6 +1,7 @@
 package dengine.kv.rows;
 
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The records of a store at one revision, including those in the [RowSpace]. The store keeps that
@@ -17,6 +18,11 @@ public interface RowView extends AutoCloseable {
   ///
   /// @param to exclusive
   void visit(byte[] from, byte[] to, boolean descending, BiPredicate<byte[], byte[]> visitor);
+
+  /// Like [#visit], without the values.
+  default void visitKeys(byte[] from, byte[] to, boolean descending, Predicate<byte[]> visitor) {
+    visit(from, to, descending, (key, value) -> visitor.test(key));
+  }
 
   /// Lets a store revoke this view if it needs too much memory to keep the revision. Further reads
   /// then throw a [dengine.api.RateLimitedException].

@@ -100,6 +100,22 @@ public final class CallRows {
     }
   }
 
+  synchronized void expect(long rows) {
+    requireOpen();
+    layer.expect(rows);
+  }
+
+  synchronized RowReader.@Nullable Passed pass(
+      byte[] from, byte[] to, boolean descending, long rows) {
+    requireOpen();
+    try {
+      return layer.pass(from, to, descending, rows);
+    } catch (RuntimeException | Error thrown) {
+      failure = thrown;
+      throw thrown;
+    }
+  }
+
   /// Counts the writes, so that a caller can tell whether a value that it has read is current.
   synchronized long changes() {
     return changes;

@@ -113,6 +113,11 @@ final class IndexSource implements RangeSource {
   }
 
   @Override
+  public boolean isPlainRange() {
+    return !isSingle && !index.is(StoredIndex.Flag.HAS_PROBLEMS);
+  }
+
+  @Override
   public Write rowOf(Write entry) {
     byte[] own = IndexKeys.rowKeyOf(index.spec(), entry.key, Objects.requireNonNull(entry.value));
     byte[] key = Keys.concat(table.prefix(), own);

@@ -88,6 +88,17 @@ public final class Layer implements RowReader {
     return found;
   }
 
+  @Override
+  public void expect(long rows) {
+    below.expect(rows);
+  }
+
+  @Override
+  public @Nullable Passed pass(byte[] from, byte[] to, boolean descending, long rows) {
+    byte[] own = writes.ceilingKey(from);
+    return own != null && Keys.isBefore(own, to) ? null : below.pass(from, to, descending, rows);
+  }
+
   /// The first row or deletion of a range.
   private @Nullable Write nearest(byte[] from, byte[] to, boolean descending, boolean starts) {
     Write stored = below.next(from, to, descending, starts);

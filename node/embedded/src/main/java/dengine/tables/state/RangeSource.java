@@ -18,6 +18,9 @@ interface RangeSource {
   /// See [RowReader#next].
   @Nullable Write next(byte[] from, byte[] to, boolean descending, boolean starts);
 
+  /// Whether [#next] returns exactly the stored keys of a range, so that they can be read in bulk.
+  boolean isPlainRange();
+
   /// The table's row that an entry stands for.
   Write rowOf(Write entry);
 
@@ -46,6 +49,11 @@ interface RangeSource {
     @Override
     public @Nullable Write next(byte[] from, byte[] to, boolean descending, boolean starts) {
       return rows.next(from, to, descending, starts);
+    }
+
+    @Override
+    public boolean isPlainRange() {
+      return true;
     }
 
     @Override

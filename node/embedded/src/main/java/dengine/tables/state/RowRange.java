@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class RowRange<K, V> implements IndexRows<K, V> {
   private static final long UNLIMITED = Long.MAX_VALUE;
 
+  /// The most entries that are passed over in one read, because ending a call waits for that.
+  private static final int MAX_PASSED = 2048;
+
   private final RowAccess<V> access;
   private final RangeSource source;
   private final byte[] from;
@@ -176,6 +179,7 @@ final class RowRange<K, V> implements IndexRows<K, V> {
       walked = walked.beyond(position);
     }
     Cursor rest = walked.iterator();
+    rest.expected = Math.min(rest.expected, size + 1L);
     List<Row<K, V>> rows = new ArrayList<>();
     while (rows.size() < size && rest.hasNext()) {
       rows.add(rest.next());
@@ -200,6 +204,7 @@ final class RowRange<K, V> implements IndexRows<K, V> {
     private byte[] low = from;
     private byte[] high = to;
     private long left = limit;
+    private long expected = limit;
     private boolean starts = true;
     private @Nullable Write found;
 
@@ -214,18 +219,40 @@ final class RowRange<K, V> implements IndexRows<K, V> {
     private final long changesAtStart = returned == null ? 0 : access.rows().changes();
 
     private @Nullable Write nextEntry() {
+      if (starts && expected != UNLIMITED && source.isPlainRange()) {
+        access.rows().expect(expected);
+      }
       Write entry = left == 0 ? null : source.next(low, high, descending, starts);
       starts = false;
       if (entry != null) {
-        low = descending ? low : Keys.after(entry.key);
-        high = descending ? entry.key : high;
+        moveBeyond(entry.key);
       }
       return entry;
+    }
+
+    private void moveBeyond(byte[] key) {
+      low = descending ? low : Keys.after(key);
+      high = descending ? key : high;
     }
 
     /// Passes over up to so many entries, and returns how many there were.
     private long pass(long entries) {
       long passed = 0;
+      while (Math.min(left, entries - passed) > 1 && source.isPlainRange()) {
+        long wanted = Math.min(MAX_PASSED, Math.min(left, entries - passed));
+        RowReader.Passed step = access.rows().pass(low, high, descending, wanted);
+        if (step == null) {
+          break;
+        }
+        passed += step.rows();
+        left -= step.rows();
+        if (step.rows() > 0) {
+          moveBeyond(step.lastKey());
+        }
+        if (step.rows() < wanted) {
+          return passed;
+        }
+      }
       for (; passed < entries && nextEntry() != null; passed++) {
         left--;
       }

@@ -17,6 +17,19 @@ public interface RowReader {
   /// @param starts whether an iteration starts here. It is then likely to start here again
   @Nullable Write next(byte[] from, byte[] to, boolean descending, boolean starts);
 
+  /// Announces that the next iteration will probably read so many rows, if there are enough.
+  void expect(long rows);
+
+  /// The rows at the start of a range that were passed over.
+  ///
+  /// @param lastKey has no meaning if there were none
+  record Passed(long rows, byte[] lastKey) {}
+
+  /// Passes over rows without reading their values. Returns null if only [#next] can find them.
+  ///
+  /// @param rows at least 1; fewer are passed only if the range ends
+  @Nullable Passed pass(byte[] from, byte[] to, boolean descending, long rows);
+
   /// Drops what speeds up reads, because an error may have interrupted its update.
   void clearCaches();
 

@@ -6,6 +6,7 @@ import dengine.kv.rows.RowView;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The rows of a service in the store, at one revision at a time. An iteration reads ahead, in
@@ -14,6 +15,10 @@ public final class StoredRows implements RowReader, AutoCloseable {
 
   private static final int MAX_PAGE_ROWS = 256;
   private static final int MAX_PAGE_BYTES = 256 << 10;
+
+  /// A generous limit may only be a safeguard, and its iteration may end much sooner.
+  private static final int MAX_FIRST_PAGE_ROWS = 64;
+
   private static final byte[] NOTHING = {};
 
   private final byte[] prefix;
@@ -25,6 +30,9 @@ public final class StoredRows implements RowReader, AutoCloseable {
   private byte[] pageFrom = NOTHING;
   private byte[] pageTo = NOTHING;
   private int pageBytes;
+
+  /// The size of the page that the next call of [#next] loads, if it is not a larger one anyway.
+  private int expected = 1;
 
   /// Creates a reader that is not open yet.
   public StoredRows(String service) {
@@ -49,11 +57,12 @@ public final class StoredRows implements RowReader, AutoCloseable {
 
   @Override
   public @Nullable Write next(byte[] from, byte[] to, boolean descending, boolean starts) {
+    int rows = expected;
+    expected = 1;
     if (!Keys.isBefore(from, to)) {
       return null;
     }
     byte[] start = descending ? to : from;
-    int rows = 1;
     if (!Keys.isBefore(start, pageFrom) && !Keys.isBefore(pageTo, start)) {
       var found = descending ? page.lowerEntry(to) : page.ceilingEntry(from);
       if (found != null) {
@@ -64,11 +73,35 @@ public final class StoredRows implements RowReader, AutoCloseable {
       if (!continues) {
         return null;
       }
-      rows = Math.clamp(2L * page.size(), 1, MAX_PAGE_ROWS);
+      rows = Math.clamp(2L * page.size(), rows, MAX_PAGE_ROWS);
     }
     load(from, to, descending, rows);
     var found = descending ? page.lastEntry() : page.firstEntry();
     return found == null ? null : found.getValue();
+  }
+
+  @Override
+  public void expect(long rows) {
+    expected = Math.clamp(rows, 1, MAX_FIRST_PAGE_ROWS);
+  }
+
+  @Override
+  public Passed pass(byte[] from, byte[] to, boolean descending, long rows) {
+    var counter =
+        new Predicate<byte[]>() {
+          long count;
+          byte[] last = prefix;
+
+          @Override
+          public boolean test(byte[] key) {
+            last = key;
+            return ++count < rows;
+          }
+        };
+    if (Keys.isBefore(from, to)) {
+      view().visitKeys(Keys.concat(prefix, from), Keys.concat(prefix, to), descending, counter);
+    }
+    return new Passed(counter.count, Keys.without(prefix, counter.last));
   }
 
   private void load(byte[] from, byte[] to, boolean descending, int rows) {
