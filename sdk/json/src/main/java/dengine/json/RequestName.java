@@ -2,6 +2,7 @@ package dengine.json;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /// Finds the name of the record in a command, a timer or a query, without decoding the rest.
 public final class RequestName {
@@ -19,6 +20,10 @@ public final class RequestName {
   /// Like [#of(byte[])], for JSON that begins at an offset.
   public static String of(byte[] bytes, int from) {
     int length = Math.min(bytes.length - from, MAX_BYTES);
+    String plain = plainName(bytes, from);
+    if (plain != null) {
+      return plain;
+    }
     String start = new String(bytes, from, length, StandardCharsets.UTF_8);
     try {
       JsonInput in = JsonInput.of(Dialect.MESSAGE, start.getBytes(StandardCharsets.UTF_8));
@@ -29,5 +34,21 @@ public final class RequestName {
     } catch (IOException malformed) {
       return "";
     }
+  }
+
+  /// Null unless the JSON starts as ours does: without whitespace, and with a short ASCII name.
+  private static @Nullable String plainName(byte[] bytes, int from) {
+    int start = from + 2;
+    if (start >= bytes.length || bytes[from] != '{' || bytes[from + 1] != '"') {
+      return null;
+    }
+    int end = start;
+    int limit = Math.min(bytes.length - 1, start + MAX_CHARS);
+    while (end < limit && bytes[end] > '"' && bytes[end] <= 'z' && bytes[end] != '\\') {
+      end++;
+    }
+    return bytes[end] == '"'
+        ? new String(bytes, start, end - start, StandardCharsets.US_ASCII)
+        : null;
   }
 }
