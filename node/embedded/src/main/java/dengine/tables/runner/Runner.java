@@ -331,7 +331,7 @@ public final class Runner<S, E> {
   }
 
   private long runCommand(Epoch<S, E> running, long now) {
-    if (turns.isSlow(this::nameOfNextCommand) && hasUncommitted()) {
+    if (hasUncommitted() && turns.isSlow(this::nameOfNextCommand)) {
       return Long.MAX_VALUE;
     }
     current = queue.poll(now);

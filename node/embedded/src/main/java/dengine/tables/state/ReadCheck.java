@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// @param suspects each with what this release would store for it
 /// @param next the key at which the next page starts; null after the last one
 public record ReadCheck(List<IndexRequest.Replacement> suspects, byte @Nullable [] next) {
-  private static final int PAGE_ROWS = 2048;
-  private static final int PAGE_BYTES = 1 << 20;
+  static final int PAGE_ROWS = 2048;
+  static final int PAGE_BYTES = 1 << 20;
 
   /// What is done with the rows that are found.
   public enum Remedy {
@@ -87,6 +87,12 @@ public record ReadCheck(List<IndexRequest.Replacement> suspects, byte @Nullable 
     return new ReadCheck(suspects, next == null ? null : Keys.without(prefix, next.key));
   }
 
+  /// Whether [#of] may find a row, depending on its remedy.
+  static boolean isSuspect(CallRows rows, StoredIndex index, byte[] key, byte[] row, byte[] read) {
+    return Substitutes.get(rows, index, IndexKeys.SUBSTITUTE, key) != null
+        || differs(rows, index, key, row, read);
+  }
+
   /// The keys of the suspects that still differ, and have not been written since.
   public List<byte[]> remaining(CallRows rows, StoredIndex index) {
     byte[] table = Keys.rowsOf(index.spec().table());
@@ -104,7 +110,7 @@ public record ReadCheck(List<IndexRequest.Replacement> suspects, byte @Nullable 
             .agreesWith(RowValues.of(index.spec(), key, read));
   }
 
-  private static byte[] asRead(RowFormat format, byte[] stored) {
+  static byte[] asRead(RowFormat format, byte[] stored) {
     try {
       return format.encode(format.decode(stored, null, false), null, null);
     } catch (RuntimeException unreadable) {

@@ -37,9 +37,10 @@ public final class IndexKeeper {
   public IndexKeeper(String service, IndexGate gate, IndexHost host) {
     this.gate = gate;
     this.host = host;
+    var scans = new TableScans(gate, host);
     this.indexes =
         gate.declared().all().stream()
-            .map(it -> new IndexProgress(service, it, gate, host))
+            .map(it -> new IndexProgress(service, it, gate, host, scans))
             .toList();
     this.states =
         gate.declared().all().stream()

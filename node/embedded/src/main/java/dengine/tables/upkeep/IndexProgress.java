@@ -76,12 +76,13 @@ final class IndexProgress {
   private boolean leaderLacksService;
   private String logged = "";
 
-  IndexProgress(String service, DeclaredIndex index, IndexGate gate, IndexHost host) {
+  IndexProgress(
+      String service, DeclaredIndex index, IndexGate gate, IndexHost host, TableScans scans) {
     this.service = service;
     this.index = index;
     this.gate = gate;
     this.host = host;
-    this.comparison = new RowComparison(index, gate, host);
+    this.comparison = new RowComparison(index, gate, host, scans);
   }
 
   /// Starts the next step if one is due.
@@ -95,7 +96,8 @@ final class IndexProgress {
       finish(last, now);
       host.wake(); // these rows may not have its effect yet
     } else if (last == null && now >= notBefore && isSupported()) {
-      pending = begin(stored, mayPublish || (hasBeenUsable && isSound(rows, catalog)), now);
+      pending =
+          begin(stored, catalog, mayPublish || (hasBeenUsable && isSound(rows, catalog)), now);
       if (pending != null) {
         var unused = pending.whenComplete((outcome, failure) -> host.wake());
       }
@@ -153,7 +155,7 @@ final class IndexProgress {
   }
 
   private @Nullable CompletableFuture<Outcome> begin(
-      @Nullable StoredIndex stored, boolean mayPublish, long now) {
+      @Nullable StoredIndex stored, IndexCatalog catalog, boolean mayPublish, long now) {
     if (stored == null || stored.phase() instanceof StoredIndex.OutOfSpace) {
       return host.submit(new IndexRequest.Build(index.spec(), hasBeenUsable));
     }
@@ -166,7 +168,7 @@ final class IndexProgress {
       refusal = null;
       return null;
     }
-    return comparison.begin(stored, now);
+    return comparison.begin(stored, catalog, now);
   }
 
   private void finish(CompletableFuture<Outcome> step, long now) {

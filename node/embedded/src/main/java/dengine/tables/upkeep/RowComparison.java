@@ -4,8 +4,10 @@ import dengine.kv.request.Futures;
 import dengine.kv.rows.RowSpace;
 import dengine.machine.service.Outcome;
 import dengine.tables.index.DeclaredIndex;
+import dengine.tables.index.IndexCatalog;
 import dengine.tables.index.IndexRequest;
 import dengine.tables.index.StoredIndex;
+import dengine.tables.state.AgreeingRows;
 import dengine.tables.state.CallRows;
 import dengine.tables.state.IndexGate;
 import dengine.tables.state.IndexGate.Differences;
@@ -52,6 +54,12 @@ final class RowComparison {
     Differences found = Differences.NONE;
     @Nullable String refusal;
 
+    /// Null before the first page.
+    TableScans.@Nullable Scan scan;
+
+    /// Whether it has reached a suspect row, and has left the scan.
+    boolean isAlone;
+
     /// Null once the pass has ended.
     byte @Nullable [] next = START;
 
@@ -71,6 +79,7 @@ final class RowComparison {
   private final DeclaredIndex index;
   private final IndexGate gate;
   private final IndexHost host;
+  private final TableScans scans;
 
   private @Nullable Pass pass;
   private @Nullable Pass ended;
@@ -79,10 +88,11 @@ final class RowComparison {
   private byte[] pendingFrom = START;
   private boolean confirms;
 
-  RowComparison(DeclaredIndex index, IndexGate gate, IndexHost host) {
+  RowComparison(DeclaredIndex index, IndexGate gate, IndexHost host, TableScans scans) {
     this.index = index;
     this.gate = gate;
     this.host = host;
+    this.scans = scans;
   }
 
   /// Whether a pass over this index has ended, so that the gate has its differences.
@@ -101,7 +111,7 @@ final class RowComparison {
   }
 
   /// Starts the next step, whose [Page] must be passed to [#finish]. Returns null if none is due.
-  @Nullable CompletableFuture<Outcome> begin(StoredIndex stored, long now) {
+  @Nullable CompletableFuture<Outcome> begin(StoredIndex stored, IndexCatalog catalog, long now) {
     Remedy remedy = remedy(stored);
     Pass current = pass;
     if (current == null
@@ -116,6 +126,7 @@ final class RowComparison {
         && current.refusal == null
         && current.next != null) {
       // From now on, the leader marks the rows that it writes behind this pass.
+      current.scan = null;
       return correct(
           stored, new ReadCheck.Scope(false, START, remedy), new ReadCheck(List.of(), START));
     }
@@ -128,7 +139,24 @@ final class RowComparison {
       return check(stored, new ReadCheck.Scope(true, pendingFrom, remedy));
     }
     byte[] from = current.next;
-    return from == null ? null : check(stored, new ReadCheck.Scope(false, from, possible));
+    if (from == null) {
+      return null;
+    }
+    if (!current.isAlone) {
+      current.scan = current.scan == null ? scans.join(index, stored, catalog, now) : current.scan;
+      CompletableFuture<Outcome> shared = current.scan.advance(stored.id(), from);
+      if (shared != null) {
+        return Futures.map(shared, outcome -> pageOf(outcome, stored));
+      }
+      current.isAlone = true;
+    }
+    return check(stored, new ReadCheck.Scope(false, from, possible));
+  }
+
+  private static Outcome pageOf(Outcome shared, StoredIndex stored) {
+    return shared instanceof Outcome.Value(AgreeingRows rows)
+        ? new Outcome.Value(new Page(false, List.of(), rows.endFor(stored.id()), null))
+        : shared;
   }
 
   /// A rewrite cannot be undone, so it waits until the index is ready, and this release has taken

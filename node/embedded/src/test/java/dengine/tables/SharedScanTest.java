@@ -1,0 +1,75 @@
+package dengine.tables;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dengine.api.service.Command;
+import dengine.machine.Service;
+import dengine.machine.Table;
+import dengine.machine.TableIndex;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A release with a new constructor compares a table with all of its indexes in one pass.
+@Tag("medium")
+final class SharedScanTest {
+  private static final int ROWS = 5000;
+  private static final AtomicInteger DECODED = new AtomicInteger();
+
+  private static final TableIndex[] TEN =
+      Stream.of("a", "b", "c", "ab", "ac", "ba", "bc", "ca", "cb", "abc")
+          .map(columns -> TableIndex.on("items", columns.split("", columns.length())))
+          .toArray(TableIndex[]::new);
+
+  record Item(int a, int b, int c) {}
+
+  record Counted(int a, int b, int c) {
+    Counted {
+      DECODED.incrementAndGet();
+      c = Math.min(c, ROWS);
+    }
+  }
+
+  record First(Table<Integer, Item> items) {}
+
+  record Second(Table<Integer, Counted> items) {}
+
+  record Fill(int from) implements Command<Void> {}
+
+  private static final Service<First, Void> FIRST =
+      Service.transactional("shop", First.class)
+          .index(TEN)
+          .timeLimit(TablesCluster.PATIENCE)
+          .action(
+              Fill.class,
+              (shop, fill, context) ->
+                  IntStream.range(fill.from, fill.from + 500)
+                      .forEach(i -> shop.items.put(i, new Item(i, i, i))));
+
+  private static final Service<Second, Void> SECOND =
+      Service.transactional("shop", Second.class).index(TEN);
+
+  @TempDir Path directory;
+
+  @Test
+  void eachRowIsDecodedOnceForTenIndexes() {
+    try (var cluster = new TablesCluster(directory, 1).startAll(FIRST)) {
+      for (int from = 0; from < ROWS; from += 500) {
+        cluster.node(1).service(FIRST).submit(new Fill(from));
+      }
+
+      var shop = cluster.startAll(SECOND).node(1).service(SECOND);
+      for (TableIndex index : TEN) {
+        assertThat(shop.<Long>read(it -> it.items.by(index).count())).isEqualTo(ROWS);
+      }
+
+      // The pass starts over when the release takes the lead, which may repeat its first pages.
+      System.out.println("DECODED " + DECODED);
+      assertThat(DECODED).hasValueBetween(ROWS, 3 * ROWS - 1);
+    }
+  }
+}
