@@ -1,11 +1,14 @@
 package dengine.tables;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.service.Command;
 import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.machine.TableIndex;
+import dengine.tables.index.IndexCatalog;
+import dengine.tables.state.Keys;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -62,14 +65,17 @@ final class SharedScanTest {
         cluster.node(1).service(FIRST).submit(new Fill(from));
       }
 
-      var shop = cluster.startAll(SECOND).node(1).service(SECOND);
-      for (TableIndex index : TEN) {
-        assertThat(shop.<Long>read(it -> it.items.by(index).count())).isEqualTo(ROWS);
-      }
+      HostNode host = Site.host(cluster.startAll(SECOND).node(1));
+      await().atMost(TablesCluster.PATIENCE).until(() -> DECODED.get() >= ROWS && areChecked(host));
 
       // The pass starts over when the release takes the lead, which may repeat its first pages.
-      System.out.println("DECODED " + DECODED);
       assertThat(DECODED).hasValueBetween(ROWS, 3 * ROWS - 1);
     }
+  }
+
+  private static boolean areChecked(HostNode host) {
+    IndexCatalog catalog =
+        host.stored("shop", rows -> IndexCatalog.decode(rows.get(Keys.of(Keys.CATALOG))));
+    return catalog.indexes().stream().allMatch(index -> index.writer().isChecked());
   }
 }

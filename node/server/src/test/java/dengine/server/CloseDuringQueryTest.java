@@ -5,13 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.ClosedException;
 import dengine.api.service.Command;
-import dengine.embedded.EmbeddedEngine;
-import dengine.fixtures.TestPorts;
 import dengine.machine.Service;
 import dengine.machine.Table;
-import dengine.server.config.ServerConfig;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
@@ -40,15 +36,8 @@ final class CloseDuringQueryTest {
   @ParameterizedTest
   @ValueSource(strings = {"memory", "rocksdb"})
   void theQueryFailsAndTheStoreCanBeOpenedAgainAtOnce(String store) {
-    ServerConfig config =
-        ServerConfig.builder()
-            .set("cluster.listen_address", TestPorts.address())
-            .set("cluster.db_root_dir", directory.toString())
-            .set("storage.state_machine", store)
-            .set("raft.general_raft_timeout_duration_in_ms", "60s")
-            .build();
     FutureTask<Boolean> scan;
-    try (var engine = start(config)) {
+    try (var engine = OneNode.start(directory, store, SERVICE)) {
       var notes = engine.service(SERVICE);
       notes.submit(new Put("text"));
       scan = new FutureTask<>(() -> notes.read(this::scanForever));
@@ -56,17 +45,11 @@ final class CloseDuringQueryTest {
       started.join();
     }
 
-    try (var engine = start(config)) {
+    try (var engine = OneNode.start(directory, store, SERVICE)) {
       assertThatThrownBy(scan::get).cause().isInstanceOf(ClosedException.class);
       assertThat(engine.service(SERVICE).read(notes -> notes.texts.get(1)).orElseThrow())
           .isEqualTo("text");
     }
-  }
-
-  private static EmbeddedEngine start(ServerConfig config) {
-    EmbeddedEngine engine = EmbeddedEngine.builder(config).service(SERVICE).start();
-    engine.waitReady(Duration.ofMinutes(1));
-    return engine;
   }
 
   private boolean scanForever(Notes notes) {
