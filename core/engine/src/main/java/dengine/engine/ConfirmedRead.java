@@ -1,6 +1,7 @@
 package dengine.engine;
 
 import dengine.engine.event.PendingCall;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -10,6 +11,10 @@ import org.jspecify.annotations.Nullable;
 /// leader's confirmation and the end of the read: the next leader may not yet have applied what
 /// this node has learned from it, and would give other readers an older state.
 record ConfirmedRead<T>(Node node, boolean viaLeader, Supplier<T> read, long deadline) {
+
+  ConfirmedRead(Node node, boolean viaLeader, Supplier<T> read, Duration timeout) {
+    this(node, viaLeader, read, node.clock().nanoTime() + timeout.toNanos());
+  }
 
   T await() {
     for (; ; ) {

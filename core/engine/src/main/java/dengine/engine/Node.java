@@ -341,7 +341,7 @@ public final class Node implements AutoCloseable {
   /// @throws NodeException if the read is not confirmed in time
   public <T> T read(boolean viaLeader, Supplier<T> read, Duration timeout) {
     checkMayBlock();
-    return confirmedRead(viaLeader, read, timeout).await();
+    return new ConfirmedRead<>(this, viaLeader, read, timeout).await();
   }
 
   /// The asynchronous form of [#read(boolean, Supplier, Duration)].
@@ -351,13 +351,8 @@ public final class Node implements AutoCloseable {
   public <T> CompletableFuture<T> read(
       boolean viaLeader, Supplier<T> read, Executor where, Duration timeout) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    confirmedRead(viaLeader, read, timeout).start(where, result);
+    new ConfirmedRead<>(this, viaLeader, read, timeout).start(where, result);
     return result;
-  }
-
-  private <T> ConfirmedRead<T> confirmedRead(
-      boolean viaLeader, Supplier<T> read, Duration timeout) {
-    return new ConfirmedRead<>(this, viaLeader, read, clock.nanoTime() + timeout.toNanos());
   }
 
   /// Waits until this node has applied an entry, such as a write made through another node.
@@ -556,6 +551,15 @@ public final class Node implements AutoCloseable {
   /// The number of calls that this node has forwarded to a leader.
   public long passedOnCalls() {
     return loop.passedOnCalls();
+  }
+
+  /// How many read requests of followers this node has served without a round of heartbeats.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public long confirmingRequests() {
+    return loop.confirmingRequests();
   }
 
   /// The timers of this node's write path. Internal: applications use `EngineMetrics`.

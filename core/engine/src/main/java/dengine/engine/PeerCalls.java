@@ -33,7 +33,10 @@ record PeerCalls(Node node, EventLoop loop) {
       }
       case Message.Forward.AskReadIndex ask -> {
         Completion onReadable = (unused, failure) -> respond(from, ask, failure);
-        node.awaitReadable(timeout(ask.timeoutNanos()), onReadable);
+        long deadline = node.clock().nanoTime() + timeout(ask.timeoutNanos()).toNanos();
+        PendingCall.Read read = new PendingCall.Read(deadline, onReadable);
+        read.requestedBy(from, ask.term());
+        node.submit(read);
       }
       case Message.Forward.Appended unused -> loop.onResponse(from, message);
       case Message.Forward.ReadIndex unused -> loop.onResponse(from, message);

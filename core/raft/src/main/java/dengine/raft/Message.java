@@ -172,11 +172,13 @@ public sealed interface Message {
 
     /// Asks the leader for a read index (thesis §6.4). The response is [ReadIndex] or [Refused].
     ///
+    /// @param term the sender's term at a moment after all reads of this request began. The leader
+    ///     may count it toward the quorum that confirms them
     /// @param timeoutNanos how much longer the callers wait
     record AskReadIndex(long term, long call, long timeoutNanos) implements Forward {}
 
-    /// A quorum has confirmed the leader since the request arrived. A node may serve the read once
-    /// it has applied this index.
+    /// A quorum has confirmed the leader since the reads began. A node may serve them once it
+    /// has applied this index.
     record ReadIndex(long term, long call, long index) implements Forward {}
 
     /// The leader rejected the request and wrote nothing.

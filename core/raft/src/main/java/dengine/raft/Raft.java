@@ -385,6 +385,15 @@ public final class Raft {
     return readIndex.overlapsRounds();
   }
 
+  /// How many read requests of followers this node has served without a round (rule R7).
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public long confirmingRequests() {
+    return readIndex.confirmingRequests();
+  }
+
   /// The core's current memory use and pending work.
   public Load load() {
     return new Load(

@@ -1,6 +1,7 @@
 package dengine.raft;
 
 import dengine.raft.pacing.RoundPacer;
+import java.util.ArrayList;
 import java.util.List;
 
 /// Linearizable reads that write nothing to the log: ReadIndex rounds and the leader's lease
@@ -13,6 +14,9 @@ import java.util.List;
 ///
 /// Rounds in quick succession ask only the majority that responded first. That halves the messages,
 /// and changes nothing about what confirms a round.
+///
+/// A follower's read needs no round if the follower and the leader are a majority, because its
+/// request shows its term just as a heartbeat response would (rule R7).
 final class ReadIndex {
 
   /// The other voters are asked after this fraction of the heartbeat interval.
@@ -27,6 +31,8 @@ final class ReadIndex {
   /// Outlasts a term, as the distance between the nodes does.
   private final RoundPacer pacer = new RoundPacer();
 
+  private long confirmingRequests;
+
   ReadIndex(RaftState state, Replication replication) {
     this.state = state;
     this.replication = replication;
@@ -38,13 +44,47 @@ final class ReadIndex {
     } else if (leader.transfer.isPresent()) {
       reject(tickets, new Refusal.Transferring(leader.transfer.get().to()));
     } else {
+      List<Ticket> rest = serveConfirmedRequests(leader, tickets);
       int capacity = state.options().maxPendingReads() - leader.pendingReads;
-      int taken = Math.clamp(capacity, 0, tickets.size());
-      leader.readsWaiting.addAll(tickets.subList(0, taken));
+      int taken = Math.clamp(capacity, 0, rest.size());
+      leader.readsWaiting.addAll(rest.subList(0, taken));
       leader.pendingReads += taken;
-      reject(tickets.subList(taken, tickets.size()), new Refusal.Overloaded("maxPendingReads"));
+      reject(rest.subList(taken, rest.size()), new Refusal.Overloaded("maxPendingReads"));
       startRound(leader);
     }
+  }
+
+  /// Serves the reads that need no round, and returns the others.
+  private List<Ticket> serveConfirmedRequests(Role.Leader leader, List<Ticket> tickets) {
+    List<Ticket> rest = new ArrayList<>(tickets.size());
+    for (Ticket ticket : tickets) {
+      Progress requester = leader.peers.get(ticket.requesterIn(state.term()));
+      if (requester == null || !isConfirmedBy(leader, requester.peer())) {
+        rest.add(ticket);
+        continue;
+      }
+      if (requester.sentCommit() < state.commit()) {
+        replication.heartbeat(leader, requester); // the follower must apply this index first
+      }
+      confirmingRequests++;
+      state.emit(new Effect.ServeReads(List.of(ticket), state.commit()));
+    }
+    return rest;
+  }
+
+  /// Rule R7. A request has no replication session that ties it to a disk, so it does not count
+  /// while the configuration, and with it a member's disk, may be changing.
+  private boolean isConfirmedBy(Role.Leader leader, int peer) {
+    Membership members = state.membership();
+    return state.commit() >= leader.firstOfTerm
+        && state.commit() >= state.membershipState().effectiveIndex()
+        && !members.isJoint()
+        && Quorum.reached(members, voter -> voter == state.id() || voter == peer ? 1 : 0) == 1;
+  }
+
+  /// See [Raft#confirmingRequests].
+  long confirmingRequests() {
+    return confirmingRequests;
   }
 
   /// Starts the next round if reads wait and it is due. Not before an entry of the current term is

@@ -260,6 +260,11 @@ final class NodeMeters {
         "dengine.engine.forwarded",
         "reads and writes that this node has forwarded to the leader",
         n -> n.node().passedOnCalls());
+    meters.counter(
+        "dengine.engine.immediate.read.indexes",
+        "read requests of followers that this node has served as leader without a round of"
+            + " heartbeats",
+        n -> n.node().confirmingRequests());
   }
 
   private static void failures(

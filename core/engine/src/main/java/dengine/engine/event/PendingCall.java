@@ -300,6 +300,8 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
     private final long index;
     private boolean tellsTerm;
     private long confirmedIn;
+    private int requester;
+    private long requesterTerm;
 
     public Read(long deadline, @Nullable Completion completion) {
       this(deadline, completion, 0);
@@ -316,6 +318,23 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
     /// submitted.
     public void tellTerm() {
       tellsTerm = true;
+    }
+
+    /// Records the peer that has requested this read, and the term in its request. Called before
+    /// the read is submitted.
+    public void requestedBy(int peer, long term) {
+      requester = peer;
+      requesterTerm = term;
+    }
+
+    @Override
+    public int requesterIn(long term) {
+      return term == requesterTerm ? requester : 0;
+    }
+
+    /// Whether only a ReadIndex round can confirm this read, so that it may wait for the next one.
+    public boolean needsRound() {
+      return index == 0 && requester == 0;
     }
 
     /// The leader of this term has confirmed the read.

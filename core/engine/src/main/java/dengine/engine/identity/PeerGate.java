@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// The checks run on the transport's threads, and yet cannot be outdated for a response that
 /// counts. The event loop calls [#configured] before it sends the requests that follow from a
 /// configuration, and the core ignores responses to requests from before a member's disk changed.
+/// For a follower's read request, see rule R9.
 public final class PeerGate implements Gatekeeper {
 
   /// A node follows a leader that it cannot confirm only after so many election timeouts.
@@ -347,7 +348,8 @@ public final class PeerGate implements Gatekeeper {
     if (admitted && message instanceof Message.Recognize response) {
       onRecognize(sender, response);
     }
-    return admitted;
+    // This very request may have brought the mark, and no heartbeat response follows it (rule R9).
+    return admitted && !(message instanceof Message.Forward.AskReadIndex && isBelowMark());
   }
 
   private void onChallenge(int from, Credentials sender, Challenge challenge) {
@@ -447,7 +449,8 @@ public final class PeerGate implements Gatekeeper {
     return message instanceof Message.Vote
         || message instanceof Message.Replicated
         || message instanceof Message.Conflict
-        || message instanceof Message.HeartbeatAck;
+        || message instanceof Message.HeartbeatAck
+        || message instanceof Message.Forward.AskReadIndex;
   }
 
   /// A new disk belongs to the cluster that has recognized it, even before it has any of its log.

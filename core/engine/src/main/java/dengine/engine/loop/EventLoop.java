@@ -97,6 +97,7 @@ public final class EventLoop implements EventQueue {
 
   private volatile boolean idle = true;
   private volatile long lastIndex;
+  private volatile long confirmingRequests;
 
   /// About how many calls are in progress at a time; it falls slowly. With few, the thread that
   /// brings an event runs the turn itself, because waking another thread costs more than the turn.
@@ -170,7 +171,7 @@ public final class EventLoop implements EventQueue {
     boolean inline = crowd <= FEW_CALLS;
     switch (call) {
       case PendingCall.Write write -> executor.submitDeferrable(write, inline, enoughWrites);
-      case PendingCall.Read read when read.index() > 0 -> executor.submit(read, inline);
+      case PendingCall.Read read when !read.needsRound() -> executor.submit(read, inline);
       case PendingCall.Read read -> executor.submitDeferrable(read, inline, enoughReads);
     }
   }
@@ -234,6 +235,11 @@ public final class EventLoop implements EventQueue {
   /// Calls that this node has passed on to a leader. Any thread may ask.
   public long passedOnCalls() {
     return forwarded.passedOn();
+  }
+
+  /// See [Raft#confirmingRequests]. Any thread may ask.
+  public long confirmingRequests() {
+    return confirmingRequests;
   }
 
   /// The timers of the write path. Any thread may ask.
@@ -539,6 +545,7 @@ public final class EventLoop implements EventQueue {
       case Effect.ServeReads reads -> {
         long term = leadership.role().term();
         reads.tickets().forEach(read -> ((PendingCall.Read) read).confirmedIn(term));
+        confirmingRequests = raft.confirmingRequests();
         effects.add(reads);
       }
       case Effect.Accept(Ticket ticket, Position position) -> accept(ticket, position);

@@ -197,6 +197,7 @@ public final class ForwardedCalls {
       }
     }
     if (!reads.isEmpty()) {
+      // The term confirms the leader for these reads, so no later read may join them (rule R8).
       long number = ask(leader, reads, 0);
       readRequests.add(number);
       Message message = new Message.Forward.AskReadIndex(role.term(), number, until - now);

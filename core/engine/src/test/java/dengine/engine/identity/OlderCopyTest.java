@@ -22,6 +22,7 @@ final class OlderCopyTest implements PeerGate.Host {
   private static final Message REPORT = new Message.Outdated(0);
   private static final Message VOTE = new Message.Vote(6, true, false);
   private static final Message HEARTBEAT = new Message.Heartbeat(6, 1, 0, 0, 0);
+  private static final Message READ = new Message.Forward.AskReadIndex(6, 1, 1);
   private static final Membership THREE =
       Membership.of(1, 2, 3)
           .withDetails(
@@ -43,7 +44,7 @@ final class OlderCopyTest implements PeerGate.Host {
 
     Credentials older = confirm(peer(2, 39, 0, false));
 
-    assertThat(List.of(VOTE, HEARTBEAT)).noneMatch(message -> gate.admits(3, older, message));
+    assertThat(List.of(VOTE, HEARTBEAT, READ)).noneMatch(message -> gate.admits(3, older, message));
     assertThat(gate.check(3, older, "10.0.0.3")).isNull();
     assertThat(gate.warnings()).singleElement().asString().contains("an older copy");
     assertThat(gate.admits(3, confirm(peer(3, 40, 0, false)), VOTE)).isTrue();
@@ -182,6 +183,17 @@ final class OlderCopyTest implements PeerGate.Host {
     now += seconds(5); // and the witness has died
     gate.advanced(at(50), true, false);
     assertThat(quarantines).hasSize(1);
+  }
+
+  @Test
+  void aRequestThatRevealsTheLeadersRevertConfirmsNoRead() {
+    gate.advanced(at(50), true, true);
+    assertThat(gate.admits(3, see(witness(mark(50, 9, "one:1", STARTED), true)), READ)).isTrue();
+
+    Credentials witness = witness(mark(60, 9, "one:1", STARTED + 1), true);
+
+    assertThat(gate.admits(3, witness, READ)).isFalse();
+    assertThat(gate.admits(3, witness, READ)).as("the next request").isFalse();
   }
 
   @Test

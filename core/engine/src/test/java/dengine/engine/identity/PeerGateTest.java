@@ -149,6 +149,7 @@ final class PeerGateTest implements PeerGate.Host {
     assertThat(gate.check(3, newer, "10.0.0.3")).isNull();
     assertThat(gate.admits(3, newer, HEARTBEAT)).isTrue();
     assertThat(RESPONSES).noneMatch(response -> gate.admits(3, newer, response));
+    assertThat(gate.admits(3, newer, new Message.Forward.AskReadIndex(5, 1, 1))).isFalse();
   }
 
   @Test

@@ -95,6 +95,30 @@ final class ForwardedCallsTest {
         .containsExactly(one, other);
   }
 
+  @Test
+  void aReadNeverJoinsARequestThatWasSentBeforeItBegan() {
+    PendingCall.Read earlier = new PendingCall.Read(DEADLINE, null);
+    calls.add(earlier);
+    ask(0, FOLLOWS_2);
+
+    calls.add(new PendingCall.Read(DEADLINE, null));
+    ask(0, new RoleChange(6, Kind.FOLLOWER, 2));
+
+    assertThat(sent).endsWith(new Message.Forward.AskReadIndex(6, 102, DEADLINE));
+    Message.Forward response = new Message.Forward.ReadIndex(5, 101, 9);
+    assertThat(calls.takeCallsFor(2, response)).containsExactly(earlier);
+    assertThat(calls.takeCallsFor(2, response)).as("a duplicate").isEmpty();
+  }
+
+  @Test
+  void aPeersReadCountsOnlyInTheTermOfItsRequest() {
+    PendingCall.Read read = new PendingCall.Read(DEADLINE, null);
+
+    read.requestedBy(2, 5);
+
+    assertThat(List.of(4L, 5L, 6L)).map(read::requesterIn).containsExactly(0, 2, 0);
+  }
+
   /// Its caller was told that nothing is written.
   @Test
   void whatHasEndedIsNeitherPassedOnNorProposed() {

@@ -17,7 +17,7 @@ final class RoundChecker {
 
   void see(SimulatedNode node, long clock, Event event, List<Effect> effects) {
     if (event instanceof Event.ReadAsked(List<Ticket> tickets)) {
-      tickets.forEach(ticket -> arrived.put(ticket, clock));
+      tickets.forEach(ticket -> arrived.putIfAbsent(ticket, clock));
     } else if (event instanceof Event.Received(int unusedFrom, Message.HeartbeatAck response)) {
       confirmed = Math.max(confirmed, response.sentAt());
     }
@@ -25,12 +25,20 @@ final class RoundChecker {
       if (effect instanceof Effect.ServeReads served) {
         boolean isAlone = node.raft().membership().voters().equals(List.of(node.id()));
         for (Ticket read : served.tickets()) {
-          if (arrived.remove(read) > confirmed && !isAlone) {
+          if (arrived.get(read) > confirmed && !isAlone && !isConfirmedByItsSender(node, read)) {
             throw new IllegalStateException(
                 "R2: a read was served by a round that began before it");
           }
         }
       }
     }
+  }
+
+  /// The exception of rule R7.
+  private static boolean isConfirmedByItsSender(SimulatedNode node, Ticket read) {
+    return read instanceof FollowerReads.Request request
+        && request.term() == node.raft().hardState().term()
+        && SafetyChecker.isQuorum(
+            node.raft().membership(), id -> id == node.id() || id == request.from());
   }
 }

@@ -77,6 +77,16 @@ final class SimulatedClients {
     sees(node, acknowledgedWhenAsked.remove(ticket), "linearizable read");
   }
 
+  /// The node may serve the read as soon as it has applied this index, so that must be enough.
+  void readIndexArrived(SimulatedNode node, Ticket ticket, long index) {
+    coverage.count("follower read");
+    long least = acknowledgedWhenAsked.remove(ticket);
+    if (index < least) {
+      throw new SafetyChecker.Violation(
+          "stale follower read on node " + node.id() + ": waits for " + index + " of " + least);
+    }
+  }
+
   void leaseRead(SimulatedNode node) {
     coverage.count("lease read");
     sees(node, acknowledged, "lease read");

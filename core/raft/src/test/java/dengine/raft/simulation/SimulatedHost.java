@@ -33,7 +33,6 @@ final class SimulatedHost {
   private final InjectedBug bug;
   private final Coverage coverage;
   private final SnapshotTraffic snapshots;
-  private final RoundChecker rounds = new RoundChecker();
   private final Map<Long, Position> accepted = new TreeMap<>();
 
   /// Events that arrived during a pause, or after it before the process has caught up.
@@ -45,6 +44,11 @@ final class SimulatedHost {
   /// The ReadIndex round of the last heartbeat, for an [InjectedBug].
   long newestRound;
 
+  /// Takes effect at the next start.
+  FollowerReadBug followerReadBug = FollowerReadBug.NONE;
+
+  private RoundChecker rounds;
+  private FollowerReads followerReads;
   private Runnable whenCandidate = () -> {};
   private Knobs knobs;
   private double rate;
@@ -112,6 +116,8 @@ final class SimulatedHost {
     startedAt = schedule.now();
     tickPlannedFor = 0;
     node.start(random, clock());
+    rounds = new RoundChecker(); // times of an earlier process are from another clock
+    followerReads = new FollowerReads(this, network, followerReadBug);
     scheduleTick();
   }
 
@@ -196,6 +202,10 @@ final class SimulatedHost {
 
   private void take(Event event) {
     if (event instanceof Event.Received(int from, Message message)) {
+      followerReads.receive(from, message);
+      if (message instanceof Message.Forward) {
+        return;
+      }
       for (Message heard : bug.received(this, from, message)) {
         if (isUp()) {
           tell(new Event.Received(from, heard));
@@ -211,7 +221,11 @@ final class SimulatedHost {
 
   private void tell(Event event) {
     coverage.before(node.raft());
+    long confirmed = node.raft().confirmingRequests();
     List<Effect> effects = node.on(clock(), event);
+    if (node.raft().confirmingRequests() > confirmed) {
+      coverage.count("read index without a round");
+    }
     if (bug == InjectedBug.NONE || bug.isFoundByPromises()) {
       rounds.see(node, clock(), event, effects);
     }
@@ -367,7 +381,24 @@ final class SimulatedHost {
     if (node.raft().overlapsReads() && node.raft().load().pendingReads() > 0) {
       coverage.count("overlapping read round");
     }
-    tickets.forEach(ticket -> serve(new Waiting(ticket, index)));
+    for (Ticket ticket : tickets) {
+      if (ticket instanceof FollowerReads.Request request) {
+        followerReads.respond(request, index);
+      } else {
+        serve(new Waiting(ticket, index));
+      }
+    }
+  }
+
+  /// Begins a read here, with the read index of another node.
+  void readVia(SimulatedHost leader) {
+    if (leader != this && isUp() && !isPaused() && node.raft().isRecognised()) {
+      followerReads.ask(leader.node.id(), clients.read());
+    }
+  }
+
+  void serveOnFollower(List<Ticket> reads, long index) {
+    reads.forEach(read -> clients.readIndexArrived(node, read, index));
   }
 
   private void serve(Waiting read) {

@@ -1,6 +1,7 @@
 package dengine.raft.simulation;
 
 import dengine.raft.Message;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -79,6 +80,11 @@ final class SimulatedNetwork {
         side.add(id);
       }
     }
+    separate(side, ids);
+  }
+
+  /// Cuts some nodes off from the others.
+  void separate(Collection<Integer> side, List<Integer> ids) {
     for (int from : ids) {
       for (int to : ids) {
         if (side.contains(from) != side.contains(to)) {

@@ -76,6 +76,11 @@ final class Simulation {
     }
   }
 
+  Simulation(long seed, FollowerReadBug bug) {
+    this(seed, InjectedBug.NONE);
+    hosts.values().forEach(host -> host.followerReadBug = bug);
+  }
+
   private long incarnation() {
     return 1 + random.nextLong(1 << 20);
   }
@@ -145,7 +150,20 @@ final class Simulation {
           host.on(new Event.TransferAsked(clients.transfer(), to));
         }
       }
+      case 10, 11 -> readOnFollowers(any, host);
       default -> {} // reads by lease happen after every event, see SimulatedHost
+    }
+  }
+
+  /// While several nodes believe that they lead, all others read through each of them.
+  private void readOnFollowers(SimulatedHost any, SimulatedHost asked) {
+    if (bug != InjectedBug.NONE) {
+      return; // those bugs must show in the leader's own reads and writes
+    }
+    any.readVia(asked);
+    List<SimulatedHost> leaders = leaders();
+    if (leaders.size() > 1) {
+      hosts.values().forEach(host -> leaders.forEach(host::readVia));
     }
   }
 
@@ -178,8 +196,12 @@ final class Simulation {
             .toList());
   }
 
+  private List<SimulatedHost> leaders() {
+    return hosts.values().stream().filter(SimulatedHost::isLeader).toList();
+  }
+
   private SimulatedHost someLeader(SimulatedHost otherwise) {
-    List<SimulatedHost> leaders = hosts.values().stream().filter(SimulatedHost::isLeader).toList();
+    List<SimulatedHost> leaders = leaders();
     return leaders.isEmpty() ? otherwise : leaders.get(random.nextInt(leaders.size()));
   }
 
@@ -206,7 +228,8 @@ final class Simulation {
 
   private void fault(SimulatedHost host) {
     int id = host.node().id();
-    switch (random.nextInt(18)) {
+    switch (random.nextInt(bug == InjectedBug.NONE ? 20 : 18)) {
+      case 18, 19 -> strand(someLeader(host));
       case 16 -> wipe(host);
       case 0, 1 -> restart(host);
       case 2 -> hosts.values().forEach(this::restart);
@@ -245,6 +268,20 @@ final class Simulation {
           .filter(host -> host != candidate && host.isLeader())
           .forEach(this::isolate);
       schedule.in(random.nextLong(2 * TIMEOUT), network::heal);
+    }
+  }
+
+  /// Cuts off a leader and one node that keeps reading through it, at times just as it begins to
+  /// remove two others. The rest notice at once, and may elect a successor while it still leads.
+  private void strand(SimulatedHost leader) {
+    int id = leader.node().id();
+    List<Integer> pair = List.of(id, pick().node().id());
+    List<Integer> rest = ids().stream().filter(other -> !pair.contains(other)).toList();
+    network.separate(pair, ids());
+    rest.forEach(other -> hosts.get(other).on(new Event.Unreachable(id)));
+    if (knobs.changesMembers() && wiped == 0 && rest.size() > 2 && random.nextBoolean()) {
+      MembershipChange change = new MembershipChange.Remove(rest.subList(0, 2));
+      leader.on(new Event.MembershipAsked(clients.change(), change));
     }
   }
 
