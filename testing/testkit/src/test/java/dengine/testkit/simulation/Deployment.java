@@ -47,6 +47,9 @@ final class Deployment implements SystemUnderTest.Workload {
 
   boolean keepsFallbacks;
 
+  /// The transport of the process that started last on each machine.
+  final Map<Integer, Transport> transports = new HashMap<>();
+
   private final String name;
   private final Set<Integer> mayStop = new HashSet<>();
   private final Map<Integer, Node> latest = new HashMap<>();
@@ -111,6 +114,7 @@ final class Deployment implements SystemUnderTest.Workload {
             .addedByOthers()
             .start();
     disks.add(engine.node().incarnation());
+    transports.put(parts.id(), parts.transport());
     latest.put(parts.id(), engine.node());
     return new Running(engine);
   }

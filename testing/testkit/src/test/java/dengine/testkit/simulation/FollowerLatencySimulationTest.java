@@ -3,7 +3,9 @@ package dengine.testkit.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.service.Command;
+import dengine.api.service.Query;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.EmbeddedService;
 import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Node;
@@ -16,9 +18,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/// A service's command on a follower does not wait for the leader's commit-notice timer.
+/// A service's command on a follower does not wait for the leader's commit-notice timer, and a
+/// query does not wait for a round of heartbeats.
 final class FollowerLatencySimulationTest {
 
   /// So long that the timer stands out from the simulated disks and network.
@@ -28,12 +32,15 @@ final class FollowerLatencySimulationTest {
 
   record Visit() implements Command<Void> {}
 
+  record Ping() implements Query<Boolean> {}
+
   record Visits(Table<Long, Boolean> indexes) {}
 
   private static final Service<Visits, Void> SERVICE =
       Service.transactional("visits", Visits.class)
           .action(
-              Visit.class, (visits, visit, context) -> visits.indexes().put(context.index(), true));
+              Visit.class, (visits, visit, context) -> visits.indexes().put(context.index(), true))
+          .query(Ping.class, (visits, ping) -> true);
 
   @Test
   void noCommandOfASeriesWaitsEvenRightAfterABurstOnTheLeader() {
@@ -45,6 +52,17 @@ final class FollowerLatencySimulationTest {
     for (int i = 0; i < 40; i++) {
       assertThat(cluster.submitOn(2)).as("command %d", i).isLessThan(HALF_THE_TIMER);
     }
+  }
+
+  @Test
+  void aQueryNeedsNoRoundOfHeartbeats() {
+    Cluster cluster = new Cluster();
+    cluster.submitOn(2);
+    long before = cluster.node(1).confirmingRequests();
+
+    cluster.callOn(2, service -> service.queryAsync(new Ping()));
+
+    assertThat(cluster.node(1).confirmingRequests()).isEqualTo(before + 1);
   }
 
   private static final class Cluster extends ScriptedCluster {
@@ -84,11 +102,15 @@ final class FollowerLatencySimulationTest {
 
     /// Returns the simulated time that a command takes.
     Duration submitOn(int id) {
+      return callOn(id, service -> service.submitAsync(new Visit()));
+    }
+
+    Duration callOn(int id, Function<EmbeddedService<Visits, Void>, CompletableFuture<?>> request) {
       SimulatedMachine machine = machine(id);
       var service = ((Deployment.Running) machine.running()).engine().service(SERVICE);
       long start = machine.process().nanoTime();
-      List<CompletableFuture<Void>> call = new ArrayList<>();
-      machine.run(machine.process(), () -> call.add(service.submitAsync(new Visit())));
+      List<CompletableFuture<?>> call = new ArrayList<>();
+      machine.run(machine.process(), () -> call.add(request.apply(service)));
       finish(call.getFirst());
       return Duration.ofNanos(machine.process().nanoTime() - start);
     }

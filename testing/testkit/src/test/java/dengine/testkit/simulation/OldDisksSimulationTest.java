@@ -3,10 +3,13 @@ package dengine.testkit.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dengine.api.Bytes;
+import dengine.engine.Node;
 import dengine.engine.Persistence;
 import dengine.fixtures.TestSeed;
 import dengine.raft.Membership;
 import dengine.raft.MembershipChange;
+import dengine.raft.Message;
 import dengine.testkit.simulation.TwinClusters.Bug;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.storage.SimulatedDisk;
@@ -16,6 +19,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -42,6 +46,7 @@ final class OldDisksSimulationTest {
     REVERTED_VOTER(0, twins -> revertAVoter(twins, false)),
     REVERTED_WITH_ITS_RELEASE(0, twins -> revertAVoter(twins, true)),
     REVERTED_BEFORE_GROWTH(3, OldDisksSimulationTest::revertToASmallerCluster),
+    REVERTED_READER(3, OldDisksSimulationTest::readThroughADeposedLeader),
     OLD_MACHINE(0, OldDisksSimulationTest::bootTheOldMachine),
     REVERTED_FOUNDER(1, twins -> replaceTheFounder(twins, true)),
     REVERTED_DURING_GROWTH(1, OldDisksSimulationTest::revertTheFounderToTwoMembers),
@@ -100,6 +105,7 @@ final class OldDisksSimulationTest {
     "REVERTED_VOTER, MARKS_ARE_IGNORED",
     "REVERTED_VOTER, PEERS_ARE_FORGOTTEN",
     "REVERTED_WITH_ITS_RELEASE, PEERS_ARE_FORGOTTEN",
+    "REVERTED_READER, READ_REQUESTS_ARE_NOT_CHECKED",
     "OLD_MACHINE, FALLBACK_IS_KEPT",
     "REVERTED_FOUNDER, MARKS_ARE_IGNORED",
     "WIPED_FOUNDER, OTHER_CLUSTER_IS_NOT_HEARD",
@@ -157,6 +163,61 @@ final class OldDisksSimulationTest {
     }
     twins.calm(production);
     twins.settle(production);
+  }
+
+  /// The reverted disk has forgotten its vote for a new leader, and would form a majority with the
+  /// old one, which was suspended meanwhile (rule R9).
+  private static void readThroughADeposedLeader(TwinClusters twins) {
+    Deployment production = twins.production;
+    twins.calm(production);
+    twins.run(MARK_MILLIS);
+    List<SimulatedMachine> others = shuffled(twins);
+    SimulatedMachine deposed =
+        others.stream().filter(SimulatedMachine::leads).findAny().orElseThrow();
+    others.remove(deposed);
+    SimulatedMachine reverted = others.removeFirst();
+    SimulatedDisk image = reverted.disk().image();
+    twins.run(MARK_MILLIS);
+    assertThat(confirmsALeader(twins, reverted, deposed)).as("while it is intact").isTrue();
+    production.simulated.network().isolate(deposed.id(), twins.ids());
+    deposed.suspend(TimeUnit.MINUTES.toNanos(2));
+    twins.awaitWrite(production);
+    others.getFirst().crash();
+
+    reverted.revert(image);
+    production.mayStop(reverted.id());
+    reverted.start();
+    twins.run(50); // until the messages of the new term are lost
+    production.simulated.network().heal();
+    deposed.resume();
+
+    // The node itself would not ask, once it has heard of its mark. The leader must not rely on it.
+    Node leader = deposed.running().node();
+    long before = leader.confirmingRequests();
+    long term = reverted.running().node().role().term();
+    for (int call = 1; call <= 50; call++) {
+      var request = new Message.Forward.AskReadIndex(term, call, TimeUnit.SECONDS.toNanos(1));
+      production.transports.get(reverted.id()).send(deposed.id(), request);
+      twins.run(2);
+    }
+    if (leader.confirmingRequests() > before) {
+      throw new Violation("a reverted disk has confirmed a deposed leader");
+    }
+  }
+
+  /// Reads a key on a follower, and returns whether the leader took the request as confirmation.
+  private static boolean confirmsALeader(
+      TwinClusters twins, SimulatedMachine follower, SimulatedMachine leader) {
+    Node asked = leader.running().node();
+    long before = asked.confirmingRequests();
+    var client = ((Deployment.Running) follower.running()).engine().client().viaLeader().async();
+    follower.run(
+        follower.process(),
+        () -> {
+          var unused = client.get(Bytes.of("key"));
+        });
+    twins.run(1000);
+    return asked.confirmingRequests() > before;
   }
 
   /// The only peer with a mark has joined after the image was taken.

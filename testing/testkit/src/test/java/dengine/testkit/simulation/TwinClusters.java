@@ -33,6 +33,7 @@ final class TwinClusters {
     DISK_IS_IGNORED,
     NEW_DISK_IS_NOT_CONFIRMED,
     COPY_IS_NOT_CHALLENGED,
+    READ_REQUESTS_ARE_NOT_CHECKED,
     MARKS_ARE_IGNORED,
     PEERS_ARE_FORGOTTEN,
     FALLBACK_IS_KEPT,
@@ -250,6 +251,8 @@ final class TwinClusters {
     @Override
     public boolean admits(int from, Credentials sender, Message message) {
       return gate.admits(from, seen(from, sender), message)
+          || (bug == Bug.READ_REQUESTS_ARE_NOT_CHECKED
+              && message instanceof Message.Forward.AskReadIndex)
           || (trustsBlindly(sender) && message instanceof Message.Introduce);
     }
 
