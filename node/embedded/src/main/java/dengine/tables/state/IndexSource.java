@@ -91,14 +91,14 @@ final class IndexSource implements RangeSource {
     return Keys.isBefore(key, from) || !Keys.isBefore(key, to) ? null : new Write(key, holder);
   }
 
-  /// An entry whose values have rivals sorts among them by its row's key. That is after its own
-  /// key, so the last entry before a bound may belong behind it.
+  /// An entry sorts among its rivals by its row's key, and keeps that place if they are removed. It
+  /// is after the entry's own key, so the last entry before a bound may belong behind it.
   private @Nullable Write nextAmongRivals(byte[] from, byte[] to, boolean descending) {
     byte[] bound = descending ? to : from;
-    Write last = rows.next(root(), bound, true, false);
+    Write last = rows.next(prefix, bound, true, false);
     byte[] start = last == null || Keys.isBefore(positionOf(last), bound) ? bound : last.key;
     Write entry =
-        descending ? rows.next(root(), start, true, false) : rows.next(start, to, false, false);
+        descending ? rows.next(prefix, start, true, false) : rows.next(start, to, false, false);
     if (entry == null) {
       return null;
     }
@@ -106,10 +106,21 @@ final class IndexSource implements RangeSource {
     return Keys.isBefore(key, from) || !Keys.isBefore(key, to) ? null : new Write(key, entry.value);
   }
 
-  private byte[] positionOf(Write entry) {
-    return nextRival(entry.key, Keys.endOf(entry.key), false) == null
-        ? entry.key
-        : Keys.concat(entry.key, Objects.requireNonNull(entry.value));
+  private static byte[] positionOf(Write entry) {
+    return Keys.concat(entry.key, Objects.requireNonNull(entry.value));
+  }
+
+  /// Entries have other positions while the index has problems, and a cursor may outlast that.
+  @Override
+  public byte[] resume(byte[] position) {
+    Write last =
+        isSingle || !index.spec().unique() ? null : rows.next(prefix, position, true, false);
+    if (last == null || Keys.isBefore(positionOf(last), position)) {
+      return position;
+    }
+    return Arrays.equals(position, Keys.after(last.key))
+        ? Keys.endOf(last.key)
+        : isPlainRange() ? last.key : position;
   }
 
   @Override

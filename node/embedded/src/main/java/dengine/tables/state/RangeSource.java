@@ -29,6 +29,11 @@ interface RangeSource {
   /// @param isPast whether it lies after the entry of this key, instead of before it
   byte[] position(Object key, boolean isPast);
 
+  /// Where to continue from the position in a page's cursor.
+  default byte[] resume(byte[] position) {
+    return position;
+  }
+
   /// The rows of a table.
   record OfTable(TableKeys table, CallRows rows) implements RangeSource {
     @Override

@@ -172,7 +172,7 @@ final class RowRange<K, V> implements IndexRows<K, V> {
     RowRange<K, V> walked = isBackward ? reversed() : this;
     Optional<String> behind = Optional.empty();
     if (start != null) {
-      byte[] position = Keys.concat(source.root(), start.position());
+      byte[] position = source.resume(Keys.concat(source.root(), start.position()));
       if (walked.reversed().beyond(position).iterator().pass(1) > 0) {
         behind = Optional.of(new PageCursor(order, start.position(), !isBackward).encode());
       }

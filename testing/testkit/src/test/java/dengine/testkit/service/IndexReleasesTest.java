@@ -265,4 +265,46 @@ final class IndexReleasesTest {
 
     assertThat(rolledBack.keys(it -> it.users.rows())).containsExactly(0L, 1L);
   }
+
+  /// The row 0 holds its number, and the row -1 conflicts with it.
+  private static Scripted<WithNumbered> withConflict() {
+    var rolledBack = withUsers(1).deploy(WithNumbered.class, BY_NUMBER).deploy(First.class);
+    rolledBack.run(it -> it.users.put(-1L, new User("ada")));
+    return rolledBack.deploy(WithNumbered.class, BY_NUMBER);
+  }
+
+  @Test
+  void aLoopThatRemovesConflictingRowsSeesEachOnce() {
+    var users = withConflict();
+
+    users.run(it -> it.users.by(BY_NUMBER).forEach(row -> it.users.remove(row.key())));
+
+    assertThat(users.keys(it -> it.users.rows())).isEmpty();
+  }
+
+  @Test
+  void aCursorBetweenConflictingRowsOutlastsTheirRepair() {
+    var users = withConflict();
+    String cursor = users.read(it -> it.users.by(BY_NUMBER).page(null, 1)).next().orElseThrow();
+
+    users.run(it -> it.users.remove(-1L));
+
+    assertThat(users.read(it -> it.users.by(BY_NUMBER).page(cursor, 1)).rows()).hasSize(1);
+  }
+
+  @Test
+  void aRowAfterTheFirstPageFailsOnlyTheIndexThatWouldMissIt() {
+    var first = Scripted.start(WithNoted.class);
+    first.run(
+        it ->
+            LongStream.range(0, 3000)
+                .forEach(
+                    key ->
+                        it.users.put(key, new Noted("u" + key, key == 2500 ? null : "pro", ""))));
+    var release =
+        Scripted.release(WithPlanned.class, BY_EMAIL, BY_PLAN).removed(Planned.class, "note");
+
+    assertThatThrownBy(() -> first.deploy(release))
+        .hasMessageContainingAll(BY_PLAN.name(), "row is 2500");
+  }
 }
