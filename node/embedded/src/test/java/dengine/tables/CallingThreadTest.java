@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Queries that run on their callers' threads keep their limits, and leave those threads unchanged.
-@Timeout(120)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class CallingThreadTest {
   record Put(String text) implements Command<Void> {}
 
@@ -39,7 +39,7 @@ final class CallingThreadTest {
 
   @TempDir Path directory;
 
-  private final CompletableFuture<Void> started = new CompletableFuture<>();
+  private final CompletableFuture<Thread> started = new CompletableFuture<>();
 
   @Test
   void onlyBlockingCallsOfAServiceThatDeclaresItRunThere() {
@@ -103,6 +103,7 @@ final class CallingThreadTest {
           .isInstanceOf(ServiceFailedException.class)
           .hasMessageContaining("time limit");
 
+      assertThat(started).isCompletedWithValue(Thread.currentThread());
       assertThat(Thread.interrupted()).isFalse();
       assertThat(Thread.currentThread().getName()).isEqualTo(name);
       assertThat(notes.query(new ThreadId())).isEqualTo(threadId());
@@ -129,14 +130,14 @@ final class CallingThreadTest {
 
   private FutureTask<?> startScan(EmbeddedService<Notes, Void> notes) {
     var scan = new FutureTask<>(() -> notes.read(this::scanForever));
-    Thread.startVirtualThread(scan);
-    started.join();
+    Thread caller = Thread.startVirtualThread(scan);
+    assertThat(started.join()).isSameAs(caller);
     return scan;
   }
 
   private boolean scanForever(Notes notes) {
     while (notes.texts.get(2).isEmpty()) {
-      started.complete(null);
+      started.complete(Thread.currentThread());
     }
     return true;
   }

@@ -8,8 +8,10 @@ import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.machine.TableIndex;
 import dengine.tables.index.IndexCatalog;
+import dengine.tables.index.StoredIndex;
 import dengine.tables.state.Keys;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -65,17 +67,23 @@ final class SharedScanTest {
         cluster.node(1).service(FIRST).submit(new Fill(from));
       }
 
+      long firstCode = writers(Site.host(cluster.node(1))).getFirst().code();
+
       HostNode host = Site.host(cluster.startAll(SECOND).node(1));
-      await().atMost(TablesCluster.PATIENCE).until(() -> DECODED.get() >= ROWS && areChecked(host));
+      await()
+          .atMost(TablesCluster.PATIENCE)
+          .until(
+              () ->
+                  writers(host).stream().allMatch(it -> it.code() != firstCode && it.isChecked()));
 
       // The pass starts over when the release takes the lead, which may repeat its first pages.
       assertThat(DECODED).hasValueBetween(ROWS, 3 * ROWS - 1);
     }
   }
 
-  private static boolean areChecked(HostNode host) {
+  private static List<StoredIndex.Writer> writers(HostNode host) {
     IndexCatalog catalog =
         host.stored("shop", rows -> IndexCatalog.decode(rows.get(Keys.of(Keys.CATALOG))));
-    return catalog.indexes().stream().allMatch(index -> index.writer().isChecked());
+    return catalog.indexes().stream().map(StoredIndex::writer).toList();
   }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// A node may be closed while a thread of the application reads its store.
 @Tag("medium")
-@Timeout(120)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class CloseDuringQueryTest {
   record Put(String text) implements Command<Void> {}
 
@@ -31,7 +31,7 @@ final class CloseDuringQueryTest {
 
   @TempDir Path directory;
 
-  private final CompletableFuture<Void> started = new CompletableFuture<>();
+  private final CompletableFuture<Thread> started = new CompletableFuture<>();
 
   @ParameterizedTest
   @ValueSource(strings = {"memory", "rocksdb"})
@@ -41,8 +41,8 @@ final class CloseDuringQueryTest {
       var notes = engine.service(SERVICE);
       notes.submit(new Put("text"));
       scan = new FutureTask<>(() -> notes.read(this::scanForever));
-      Thread.startVirtualThread(scan);
-      started.join();
+      Thread caller = Thread.startVirtualThread(scan);
+      assertThat(started.join()).isSameAs(caller);
     }
 
     try (var engine = OneNode.start(directory, store, SERVICE)) {
@@ -54,7 +54,7 @@ final class CloseDuringQueryTest {
 
   private boolean scanForever(Notes notes) {
     while (notes.texts.rows().from(0).count() == 1) {
-      started.complete(null);
+      started.complete(Thread.currentThread());
     }
     return true;
   }

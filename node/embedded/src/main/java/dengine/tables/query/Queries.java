@@ -19,7 +19,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -53,6 +55,10 @@ public final class Queries {
 
   /// The queries that have needed an index which is about to be ready.
   private final List<QueryCall> deferred = new ArrayList<>();
+
+  /// The queries that their callers run. Any may hold a view, which keeps the store open. Not
+  /// guarded by the lock.
+  private final Queue<QueryCall> withCallers = new ConcurrentLinkedQueue<>();
 
   private long nextRepeat = Long.MIN_VALUE;
   private boolean closed;
@@ -122,7 +128,12 @@ public final class Queries {
             new CompletableFuture<>());
     var unusedSlot = call.outcome.whenComplete((outcome, failure) -> queue.release(kind));
     if (isHere) {
-      runHere(call, deadline);
+      withCallers.add(call);
+      try {
+        runHere(call, deadline);
+      } finally {
+        withCallers.remove(call);
+      }
     } else {
       read(call, deadline);
     }
@@ -130,12 +141,16 @@ public final class Queries {
   }
 
   private void runHere(QueryCall call, Duration deadline) {
+    if (parts.watchdog().isClosed()) {
+      call.fail(new ClosedException("the engine"));
+      return;
+    }
     CompletableFuture<?> opened = open(call, deadline);
     try {
       opened.get();
       if (mayStart(call, parts.clock().nanoTime())) {
         call.borrowsThread = true;
-        call.onAbandoned = overrun -> abandoned(call, overrun);
+        call.onAbandoned = overrun -> abandonedHere(call, overrun);
         execute(call);
       }
     } catch (Abandoned late) {
@@ -266,7 +281,7 @@ public final class Queries {
 
   private static ClusterUnavailableException late() {
     return new ClusterUnavailableException(
-        "the query's deadline passed while it waited for other queries");
+        "the query's deadline passed while it waited for other queries, or for its thread");
   }
 
   /// The watchdog must be closed first.
@@ -278,6 +293,7 @@ public final class Queries {
       closed = true;
       waiting = new ArrayList<>(queue.removeIf(call -> true));
       waiting.addAll(deferred);
+      waiting.addAll(withCallers);
       all = List.copyOf(lanes);
     } finally {
       lock.unlock();
@@ -325,14 +341,19 @@ public final class Queries {
 
   private void abandoned(QueryCall call, @Nullable Overrun overrun) {
     if (overrun == null) {
-      call.fail(new ClosedException("the engine"));
-      return;
+      call.outcome.completeExceptionally(new ClosedException("the engine"));
+    } else {
+      call.outcome.complete(failed(call, overrun));
     }
-    if (call.borrowsThread) {
-      // That waits for a read in progress, whose virtual thread may have no carrier.
+  }
+
+  /// The watchdog must not wait for a read in progress, whose virtual thread may have no carrier.
+  private void abandonedHere(QueryCall call, @Nullable Overrun overrun) {
+    call.rows().revoke();
+    if (overrun != null) {
       parts.execution().executeCallback(call::end);
     }
-    call.outcome.complete(failed(call, overrun));
+    abandoned(call, overrun);
   }
 
   private Outcome failed(QueryCall call, Throwable problem) {

@@ -22,7 +22,17 @@ public record AgreeingRows(
 
   /// The first key that an index may disagree about; null if there is none.
   public byte @Nullable [] endFor(int index) {
+    if (!open.contains(index) && !suspects.containsKey(index)) {
+      throw new IllegalStateException("the rows were not compared with the index " + index);
+    }
     return suspects.containsKey(index) ? suspects.get(index) : next;
+  }
+
+  /// Stops comparing some indexes.
+  public AgreeingRows without(List<StoredIndex> unwanted) {
+    List<Integer> left = new ArrayList<>(open);
+    left.removeAll(unwanted.stream().map(StoredIndex::id).toList());
+    return new AgreeingRows(left, suspects, next);
   }
 
   /// Reads one more page, and decodes each of its rows once.

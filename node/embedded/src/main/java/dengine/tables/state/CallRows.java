@@ -43,7 +43,7 @@ public final class CallRows {
   private long changes;
   private int added;
   private int removed;
-  private boolean ended;
+  private volatile boolean ended;
   private @Nullable Throwable failure;
 
   /// Why a move has left its row in neither place; null if none has.
@@ -250,6 +250,11 @@ public final class CallRows {
     if (failure != null) {
       throw new IllegalStateException("an earlier access to a table has failed", failure);
     }
+  }
+
+  /// Like [#end], but does not wait for an access in progress.
+  public void revoke() {
+    ended = true;
   }
 
   /// Rejects all further access by the application.

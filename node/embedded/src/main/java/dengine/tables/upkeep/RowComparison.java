@@ -144,7 +144,7 @@ final class RowComparison {
     }
     if (!current.isAlone) {
       current.scan = current.scan == null ? scans.join(index, stored, catalog, now) : current.scan;
-      CompletableFuture<Outcome> shared = current.scan.advance(stored.id(), from);
+      CompletableFuture<Outcome> shared = current.scan.advance(stored.id(), from, now);
       if (shared != null) {
         return Futures.map(shared, outcome -> pageOf(outcome, stored));
       }

@@ -39,13 +39,18 @@ final class TableScans {
       List<StoredIndex> all =
           catalog.indexes().stream()
               .filter(it -> it.isComplete() && it.spec().table().equals(table))
-              .filter(it -> gate.declared().find(it.spec()) != null)
+              .filter(this::needsPass)
               .toList();
       scan = new Scan(index, all, now);
       latest.put(table, scan);
     }
     scan.absent.removeIf(it -> it.id() == stored.id());
     return scan;
+  }
+
+  private boolean needsPass(StoredIndex index) {
+    DeclaredIndex declared = gate.declared().find(index.spec());
+    return declared != null && !IndexGate.isSettled(declared, index);
   }
 
   /// Reads a page whenever one of its passes has reached the end of the last one.
@@ -78,14 +83,14 @@ final class TableScans {
     }
 
     /// The [AgreeingRows] beyond a position. Returns null if the index has a suspect there.
-    @Nullable CompletableFuture<Outcome> advance(int index, byte[] from) {
+    @Nullable CompletableFuture<Outcome> advance(int index, byte[] from, long now) {
       boolean isIdle = page.isDone();
       if (isIdle
           && !page.isCompletedExceptionally()
           && page.resultNow() instanceof Outcome.Value(AgreeingRows read)) {
         known = read;
       }
-      AgreeingRows before = known;
+      AgreeingRows before = now - startedAt > JOIN_NANOS ? known.without(absent) : known;
       if (!Arrays.equals(before.endFor(index), from)) {
         return CompletableFuture.completedFuture(new Outcome.Value(before));
       }
