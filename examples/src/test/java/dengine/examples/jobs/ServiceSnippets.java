@@ -2,23 +2,15 @@ package dengine.examples.jobs;
 
 import dengine.api.service.Event;
 import dengine.client.ReplicaClient;
-import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedService;
 import dengine.examples.jobs.JobQueue.Add;
 import dengine.examples.jobs.JobQueue.JobEvent;
 import dengine.examples.jobs.JobQueue.Unfinished;
-import dengine.server.config.ServerConfig;
-import java.nio.file.Path;
 import java.util.Map;
 
 /// Snippets from the manual that the example lacks. Compiling them keeps them up to date.
 final class ServiceSnippets {
   private ServiceSnippets() {}
-
-  static void node() {
-    var config = ServerConfig.load(Path.of("dengine.toml"));
-    EmbeddedEngine.builder(config).service(JobQueue.SERVICE).start().runUntilShutdown();
-  }
 
   static void caller() {
     try (var queue = ReplicaClient.connect(JobEvent.class, "jobs-0.jobs:9081,jobs-1.jobs:9081")) {
