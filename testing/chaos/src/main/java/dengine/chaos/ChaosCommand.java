@@ -109,6 +109,7 @@ final class ChaosCommand implements Callable<Integer> {
       Optional<Porcupine> checker = services.prepare(cluster, setup);
       List<Integer> onRocksDb = cluster.nodes().stream().filter(each -> each != inMemory).toList();
       onRocksDb.forEach(cluster::storeOnRocksDb);
+      cluster.nodes().forEach(cluster::monitor);
       cluster.nodes().forEach(cluster::start);
       cluster.awaitServing(START_PATIENCE);
       Optional<BitFlips> flips =

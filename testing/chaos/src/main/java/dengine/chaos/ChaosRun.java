@@ -22,9 +22,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
 /// One chaos run. It runs clients, watchers and faults concurrently, then heals the cluster and
 /// checks the histories.
@@ -35,6 +36,8 @@ final class ChaosRun {
 
   /// Clients continue after the last fault: the histories must show that the cluster serves again.
   private static final Duration TIME_AFTER_FAULTS = Duration.ofMillis(1_500);
+
+  private static final int FOLLOWER_READ_PASSES = 100;
 
   private final ClusterUnderTest cluster;
   private final ChaosOptions options;
@@ -74,8 +77,7 @@ final class ChaosRun {
     RegisterWorkload workload = new RegisterWorkload(options.workload(), budget);
     WatcherFleet watchers =
         new WatcherFleet(cluster, workload, budget, options.anomaly, options.seed);
-    List<TestClient> connections =
-        Stream.generate(cluster::connect).limit(options.connections).toList();
+    List<TestClient> connections = connect();
     watchers.start();
     workload.start(connections, () -> disk.filter(FullDisk::isFull).isPresent());
     Optional<GreedyClient> greedy = greedyClientFor(workload);
@@ -89,7 +91,7 @@ final class ChaosRun {
     if (bank.isPresent()) {
       bank.get().stop();
     }
-    Optional<String> difference;
+    List<String> failures = new ArrayList<>();
     WatchVerdict watched;
     List<String> uncoordinated;
     try (TestClient client = cluster.connect()) {
@@ -97,16 +99,16 @@ final class ChaosRun {
       List<String> prefixes =
           new ArrayList<>(workload.readEverything(client, CONVERGENCE_PATIENCE));
       prefixes.add(CoordinationWorkload.PREFIX);
-      difference = differenceOfNodes(cluster, prefixes);
+      differenceOfNodes(cluster, prefixes).ifPresent(failures::add);
       watched = watchers.end(client);
+      missingFollowerReads(workload, connections.getLast()).ifPresent(failures::add);
     } finally {
       watchers.close();
       greedy.ifPresent(GreedyClient::close);
       connections.forEach(TestClient::close);
     }
     options.history.ifPresent(file -> HistoryFile.write(workload, file));
-    List<String> failures = new ArrayList<>(cluster.failures());
-    difference.ifPresent(failures::add);
+    failures.addAll(cluster.failures());
     failures.addAll(coordination.missing(options.minKills));
     greedy.flatMap(GreedyClient::failure).ifPresent(failures::add);
     failures.addAll(missingRejections(workload));
@@ -116,6 +118,34 @@ final class ChaosRun {
     return ChaosReport.of(options.seed, minimum(), faults, workload, failures)
         .plus(List.of(rejected, coordination.summary(), lasted), uncoordinated)
         .plus(watched.lines(), watched.failures(options.minEvents, options.minOutcomes));
+  }
+
+  /// The second half of the connections also read on followers.
+  private List<TestClient> connect() {
+    return IntStream.range(0, options.connections)
+        .mapToObj(
+            i -> i < options.connections / 2 ? cluster.connect() : cluster.connectForCoordination())
+        .toList();
+  }
+
+  /// Requires that the history has reads that followers served in one round trip. The nodes count
+  /// those of all clients, so this runs when the others have stopped.
+  private Optional<String> missingFollowerReads(RegisterWorkload workload, TestClient connection)
+      throws InterruptedException {
+    OptionalLong before = cluster.immediateReadIndexes();
+    if (before.isEmpty()) {
+      return Optional.empty();
+    }
+    for (int pass = 0; pass < FOLLOWER_READ_PASSES; pass++) {
+      var unused = workload.readEverything(connection, CONVERGENCE_PATIENCE);
+      long total = cluster.immediateReadIndexes().orElseThrow();
+      if (total > before.getAsLong()) {
+        System.out.println("chaos: the running nodes gave " + total + " immediate read indexes");
+        return Optional.empty();
+      }
+      TimeUnit.MILLISECONDS.sleep(200); // the client avoids a node that has failed for a while
+    }
+    return Optional.of("no follower served a read of the history in one round trip");
   }
 
   private Optional<GreedyClient> greedyClientFor(RegisterWorkload workload) {

@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /// A cluster that faults can be injected into.
@@ -25,6 +26,12 @@ public interface ClusterUnderTest extends AutoCloseable {
   /// A new client for every kind of call. Over the network it numbers its writes, and reads at
   /// followers too.
   TestClient.Delegating connectForCoordination();
+
+  /// How many read requests of followers the running nodes have served without a round of
+  /// heartbeats; empty if this cluster does not report it.
+  default OptionalLong immediateReadIndexes() {
+    return OptionalLong.empty();
+  }
 
   /// Where the nodes serve etcd's protocol; empty if they have no ports.
   List<InetSocketAddress> etcdAddresses();

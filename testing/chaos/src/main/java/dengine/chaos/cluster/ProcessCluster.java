@@ -74,6 +74,7 @@ public final class ProcessCluster implements ClusterUnderTest {
 
   private final Set<Integer> onRocksDb = ConcurrentHashMap.newKeySet();
   private final Map<Integer, Integer> etcdPorts = new ConcurrentHashMap<>();
+  private final Map<Integer, MonitoringPort> monitoring = new ConcurrentHashMap<>();
   private final AtomicInteger clients = new AtomicInteger();
   private final Setup setup;
   private final Path directory;
@@ -198,6 +199,10 @@ public final class ProcessCluster implements ClusterUnderTest {
   private Launcher launcher(int node, String jvmOptions) {
     Launcher launcher =
         launchers.getOrDefault(node, script(node, setup.launcher())).apply(jvmOptions);
+    MonitoringPort port = monitoring.get(node);
+    if (port != null) {
+      launcher = launcher.environment("DENGINE__MONITORING__HTTP_ADDRESS", port.address());
+    }
     // As a variable, the store cannot clash with a table of the given settings.
     return onRocksDb.contains(node)
         ? launcher
@@ -218,6 +223,18 @@ public final class ProcessCluster implements ClusterUnderTest {
   /// Makes a node keep its state on RocksDB, from its next start on.
   public void storeOnRocksDb(int node) {
     onRocksDb.add(node);
+  }
+
+  /// Makes a node report its [#immediateReadIndexes], from its next start on.
+  public void monitor(int node) {
+    monitoring.put(node, new MonitoringPort(TestPorts.address()));
+  }
+
+  @Override
+  public OptionalLong immediateReadIndexes() {
+    return monitoring.values().stream()
+        .mapToLong(port -> port.metric("dengine_engine_immediate_read_indexes_total").orElse(0L))
+        .reduce(Long::sum);
   }
 
   /// Makes a node run another release, from its next start on.
