@@ -117,13 +117,20 @@ final class HandlerTracesTest {
     assertThat(cluster.handled).contains("grpc " + trace(4));
   }
 
-  @Test
-  void aQueryOnItsCallersThreadKeepsTheWholeContext() {
-    try (var cluster = new ObservedCluster(directory, Kind.PLAIN_FIELDS, 1, "0s", false);
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN_FIELDS", "TABLES_ON_CALLING_THREAD"})
+  void aQueryOnItsCallersThreadKeepsTheWholeContext(Kind kind) {
+    try (var cluster = new ObservedCluster(directory, kind, 1, "1ns", false);
         var unused = Baggage.builder().put("tenant", "acme").build().makeCurrent()) {
       ServiceClient<?> client = cluster.local(cluster.leader());
 
       assertThat(inTrace(trace(1), () -> client.query(new Look("tenant")))).isEqualTo("acme");
+      assertThat(inTrace(trace(2), () -> cluster.read(cluster.leader(), "tenant")))
+          .isEqualTo("acme");
+      assertThatThrownBy(() -> inTrace(trace(3), () -> client.query(new Look("fail"))))
+          .isInstanceOf(ServiceFailedException.class);
+      assertThat(client.query(new Look("tenant"))).isEqualTo("acme");
+      assertThat(client.query(new Look(""))).isEqualTo(NO_TRACE);
     }
   }
 

@@ -20,6 +20,7 @@ import io.opentelemetry.api.trace.SpanContext;
 import io.opentelemetry.api.trace.TraceFlags;
 import io.opentelemetry.api.trace.TraceId;
 import io.opentelemetry.api.trace.TraceState;
+import io.opentelemetry.context.Context;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -46,6 +47,7 @@ final class ObservedCluster implements AutoCloseable {
 
   enum Kind {
     TABLES,
+    TABLES_ON_CALLING_THREAD,
     PLAIN_FIELDS
   }
 
@@ -68,7 +70,7 @@ final class ObservedCluster implements AutoCloseable {
   /// Each line ends with the trace id that an appender would find.
   final List<String> lines = new CopyOnWriteArrayList<>();
 
-  private final Service<Tables, Void> tables = define(Service.transactional("site", Tables.class));
+  private final Service<Tables, Void> tables;
   private final List<EmbeddedNode> nodes = new ArrayList<>();
   private final Handler appender =
       new Handler() {
@@ -85,6 +87,8 @@ final class ObservedCluster implements AutoCloseable {
       };
 
   ObservedCluster(Path directory, Kind kind, int size, String threshold, boolean servesClients) {
+    Service<Tables, Void> service = define(Service.transactional("site", Tables.class));
+    tables = kind == Kind.TABLES_ON_CALLING_THREAD ? service.queriesOnCallingThread() : service;
     LOG.addHandler(appender);
     List<String> addresses = IntStream.range(0, size).mapToObj(i -> TestPorts.address()).toList();
     String members =
@@ -106,7 +110,7 @@ final class ObservedCluster implements AutoCloseable {
               .set("raft.general_raft_timeout_duration_in_ms", PATIENCE.toSeconds() + "s")
               .build();
       nodes.add(
-          kind == Kind.TABLES
+          kind != Kind.PLAIN_FIELDS
               ? EmbeddedEngine.builder(config).memory(memory).service(tables).start()
               : ServiceReplica.builder(config, define(Service.of("site", Fields::new)))
                   .memory(memory)
@@ -157,12 +161,16 @@ final class ObservedCluster implements AutoCloseable {
     return "00-" + trace + "-" + SPAN + "-01";
   }
 
+  /// Also checks that the call leaves the context as it was, even if it throws.
   static <T> T inTrace(String trace, Supplier<T> call) {
     var span = SpanContext.create(trace, SPAN, TraceFlags.getSampled(), TraceState.getDefault());
     try (var unused = Span.wrap(span).makeCurrent()) {
-      T result = call.get();
-      assertThat(currentTrace()).isEqualTo(trace);
-      return result;
+      Context before = Context.current();
+      try {
+        return call.get();
+      } finally {
+        assertThat(Context.current()).isSameAs(before);
+      }
     }
   }
 

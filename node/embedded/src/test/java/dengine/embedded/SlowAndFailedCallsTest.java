@@ -65,14 +65,15 @@ final class SlowAndFailedCallsTest {
   }
 
   /// A virtual thread that waits for an appender's lock can stop every thread that logs.
-  @Test
-  void linesAboutAVirtualThreadsCallAreLoggedByPlatformThreadsInItsTrace() {
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN_FIELDS", "TABLES_ON_CALLING_THREAD"})
+  void linesAboutAVirtualThreadsCallAreLoggedByPlatformThreadsInItsTrace(Kind kind) {
     List<Logger> loggers =
         List.of(
             Logger.getLogger("dengine.operations.SlowRequestLog"),
             Logger.getLogger("dengine.machine.typed.FailureLog"));
     loggers.forEach(logger -> logger.setFilter(line -> !Thread.currentThread().isVirtual()));
-    try (var cluster = new ObservedCluster(directory, Kind.PLAIN_FIELDS, 1, "1ns", false)) {
+    try (var cluster = new ObservedCluster(directory, kind, 1, "1ns", false)) {
       EmbeddedNode node = cluster.leader();
 
       Runnable call = () -> inTrace(trace(1), () -> cluster.read(node, "fail"));
