@@ -38,6 +38,20 @@ final class EventReleasesTest {
 
   record Ordered(String product) implements New {}
 
+  interface Lenient {
+    record Paid(int amount) {}
+  }
+
+  interface Strict {
+    record Paid(int amount) {
+      public Paid {
+        if (amount < 0) {
+          throw new IllegalArgumentException("the amount is negative");
+        }
+      }
+    }
+  }
+
   private static final Service<Shop, Old> OLD =
       Service.transactional("shop", Shop.class, Old.class)
           .action(
@@ -87,6 +101,35 @@ final class EventReleasesTest {
       cluster.start(1, OLD).service(OLD).removeConsumer("mail");
 
       cluster.start(1, UNDECLARED).service(UNDECLARED).submit(new Sell());
+    }
+  }
+
+  @Test
+  void aConsumerOfBatchesStopsAtAnEventThatItCannotDecode() {
+    var lenient =
+        Service.transactional("shop", Shop.class, Lenient.Paid.class)
+            .action(
+                Sell.class,
+                (shop, sell, context) ->
+                    List.of(1, 2, -3, 4)
+                        .forEach(amount -> context.publish(new Lenient.Paid(amount))));
+    var strict = Service.transactional("shop", Shop.class, Strict.Paid.class);
+    try (var cluster = new TablesCluster(directory, 1).startAll(lenient)) {
+      cluster.node(1).service(lenient).submit(new Sell());
+      List<Long> numbers = new CopyOnWriteArrayList<>();
+
+      cluster
+          .start(1, strict)
+          .service(strict)
+          .consumeBatches(
+              "bulk", 10, events -> events.values().forEach(it -> numbers.add(it.number())));
+      await().atMost(TablesCluster.PATIENCE).until(() -> numbers.size() >= 2);
+      var rolledBack = cluster.start(1, lenient).service(lenient);
+      assertThat(numbers).containsExactly(1L, 2L);
+
+      rolledBack.consume("bulk", event -> numbers.add(event.number()));
+      await().atMost(TablesCluster.PATIENCE).until(() -> numbers.contains(4L));
+      assertThat(numbers).endsWith(3L, 4L);
     }
   }
 
