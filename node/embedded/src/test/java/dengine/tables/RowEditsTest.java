@@ -4,18 +4,25 @@ import static dengine.tables.Site.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dengine.api.service.Command;
 import dengine.machine.Row;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.RowChange;
 import dengine.proto.v1.RowFault;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RowEditsTest {
+  record StartSweeping() implements Command<Void> {}
+
+  record Sweep() {}
+
   @TempDir Path directory;
   private TablesCluster cluster;
 
@@ -57,6 +64,30 @@ class RowEditsTest {
     await()
         .atMost(TablesCluster.PATIENCE)
         .until(() -> change(put("cy", "c@x", 3)).getServiceCalls() == before + 2);
+  }
+
+  @Test
+  void timersAndConsumersDoNotMakeAServiceLookBusy() {
+    var sweeping =
+        Site.FIRST
+            .action(
+                StartSweeping.class,
+                (site, start, context) -> context.schedule("sweep", Duration.ZERO, new Sweep()))
+            .timer(
+                Sweep.class,
+                (site, sweep, context) -> {
+                  context.publish(new Site.Registered("swept"));
+                  context.schedule("sweep", Duration.ofMillis(10), sweep);
+                });
+    var service = cluster.start(1, sweeping).service(sweeping);
+    AtomicInteger consumed = new AtomicInteger();
+    service.consume("mail", event -> consumed.incrementAndGet());
+    long before = change(put("cy", "c@x", 1)).getServiceCalls();
+
+    service.submit(new StartSweeping());
+    await().atMost(TablesCluster.PATIENCE).until(() -> consumed.get() > 10);
+
+    assertThat(change(put("cy", "c@x", 2)).getServiceCalls()).isEqualTo(before + 1);
   }
 
   @Test

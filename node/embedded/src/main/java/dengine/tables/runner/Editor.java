@@ -26,7 +26,7 @@ public interface Editor {
     /// Creates an editor.
     ///
     /// @param lacksParts whether rows may have components that the release does not know
-    /// @param serviceCalls counts the commands, timers and queries that this leader has run
+    /// @param serviceCalls counts the commands and queries that this leader has run
     Editor create(
         StoredTables tables,
         StateType<?> release,

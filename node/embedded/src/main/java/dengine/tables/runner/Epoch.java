@@ -75,8 +75,9 @@ final class Epoch<S, E> {
   /// Null until an edit needs it, and after a drop.
   private @Nullable Editor editor;
 
-  /// The number of commands and timers that have run.
-  private long handlerCalls;
+  /// The number of commands that have run. An import rests for them, but not for timers, which
+  /// get their share of the time from [Turns].
+  private long commandCalls;
 
   /// Alternates, so that neither kind of timer can starve the other.
   private boolean wallClockFirst;
@@ -168,7 +169,7 @@ final class Epoch<S, E> {
                   service.state().type(),
                   release.lacksParts(),
                   space::room,
-                  () -> handlerCalls + monitor.queryCalls());
+                  () -> commandCalls + monitor.queryCalls());
     }
     return new HandlerCall.OfEdit(request, edit, editor);
   }
@@ -248,7 +249,7 @@ final class Epoch<S, E> {
   void finish(HandlerCall<S, E> call, @Nullable Throwable thrown, long now) {
     Ending ending = end(call, thrown, now);
     background.called(call.startedAt, now);
-    handlerCalls += call.source instanceof HandlerCall.OfEdit ? 0 : 1;
+    commandCalls += call.source instanceof HandlerCall.OfCommand ? 1 : 0;
     // A refusal needs no batch, but only a batch drops the results that may be taking the space.
     rows.open.isNeeded |= ending instanceof Refused && callers.exceeds(space.keptResultBytes());
     switch (call.source) {
