@@ -69,7 +69,7 @@ final class ConsumersCommand extends ToolCommand {
 
     @Override
     int run(ServiceToolCalls tools) {
-      var _ = find(list(tools), service);
+      var _ = find(listOnLeader(tools), service);
       var skip = InterveneRequest.Skip.newBuilder().setConsumer(consumer).setEvent(event);
       tools.intervene(InterveneRequest.newBuilder().setService(service).setSkip(skip).build());
       context.out().println("the consumer " + consumer + " has skipped event " + event);

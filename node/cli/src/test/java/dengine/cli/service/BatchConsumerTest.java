@@ -3,9 +3,12 @@ package dengine.cli.service;
 import static dengine.cli.service.ShopNodes.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.service.Event;
+import dengine.cli.context.ServiceToolCalls;
 import dengine.embedded.EmbeddedService;
+import dengine.proto.v1.InterveneRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -125,7 +128,9 @@ final class BatchConsumerTest {
         });
     expectStatus("on event 2 with java.io.IOException", "`dengine service skip post mail 2`");
 
+    nodes.output("service", "pause", "post");
     eventually(() -> nodes.output("service", "skip", "post", "mail", "2"));
+    nodes.output("service", "resume", "post");
 
     eventually(
         () ->
@@ -135,7 +140,7 @@ final class BatchConsumerTest {
 
   @Test
   @Tag("slow")
-  void aSkipInABatchThatHangsDropsOneEventAndIsolatesTheOthers() {
+  void aSkipInABatchThatHangsDropsNothingAndIsolatesItsEvents() {
     publish(6, 1);
     consume(
         4,
@@ -144,13 +149,45 @@ final class BatchConsumerTest {
             new CountDownLatch(1).await();
           }
         });
-    expectStatus("working on events 1 to 4", "may not be the cause");
+    expectStatus("working on events 1 to 4", "`dengine service skip post mail 1`");
 
-    nodes.output("service", "skip", "post", "mail", "1");
-    expectCalls("[[1, 2, 3, 4], [2], [3]]");
-    eventually(() -> nodes.output("service", "skip", "post", "mail", "3"));
+    expectNoSkip("events 1 to 4 are repeated one by one");
+    expectStatus("working on event 3 ");
+    nodes.output("service", "skip", "post", "mail", "3");
 
-    expectCalls("[[1, 2, 3, 4], [2], [3], [4], [5, 6]]");
+    expectCalls("[[1, 2, 3, 4], [1], [2], [3], [4], [5, 6]]");
+  }
+
+  private void expectNoSkip(String reason) {
+    assertThat(nodes.run("service", "skip", "post", "mail", "1")).isEqualTo(3);
+    assertThat(nodes.shell.err).contains("nothing was skipped", reason);
+  }
+
+  @Test
+  @Tag("medium")
+  void noNodeSkipsAnEventThatHasNotFailed(@TempDir Path directory) {
+    nodes.close();
+    nodes = new ShopNodes(directory, 2, Post.SERVICE, "monitoring.data_tools", "true");
+    nodes.elect(2);
+    eventually(() -> nodes.output("service", "pause", "post"));
+    for (var engine : nodes.engines.values()) {
+      post = engine.service(Post.SERVICE);
+      consume(4, _ -> {});
+    }
+    publish(2, 1);
+    eventually(() -> assertThat(nodes.output("service", "consumers", "post")).contains("mail"));
+
+    expectNoSkip("has not failed or hung alone");
+    var request = InterveneRequest.newBuilder().setService("post");
+    request.getSkipBuilder().setConsumer("mail").setEvent(1);
+    List<String> followerFirst = List.of(nodes.endpoints().split(","));
+    try (var tools = new ServiceToolCalls(nodes.shell.connector, followerFirst, ShopNodes.LONG)) {
+      assertThatThrownBy(() -> tools.intervene(request.build()))
+          .hasMessageContaining("only the leader");
+    }
+
+    nodes.output("service", "resume", "post");
+    expectCalls("[[1, 2]]");
   }
 
   @Test

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Runs a named consumer on the leader. Its position is recorded in the log after it has processed
-/// the events, so a new leader may repeat the last few, but never misses one.
+/// the events, so a new leader may repeat some of them, but never misses one.
 ///
 /// The events of a batch that has failed are repeated one by one. That isolates a bad event, so
 /// that an operator can skip it, and also makes progress if only the batch's size was at fault.
@@ -45,8 +45,8 @@ final class FeedConsumer implements EventCursor.Receiver {
       long number = events.first;
       if (events.isBatch()) {
         return ("has been working on events %d to %d for %d s; see the node's log. If it hangs,"
-                + " `dengine service skip %s %d` drops the first, which may not be the cause,"
-                + " and repeats the others one by one")
+                + " `dengine service skip %s %d` abandons the call and repeats the events"
+                + " one by one, without dropping any")
             .formatted(number, events.last, age().toSeconds(), arguments, number);
       }
       String what =
@@ -75,11 +75,13 @@ final class FeedConsumer implements EventCursor.Receiver {
   private int knownDoubts;
 
   private volatile @Nullable Attempt running;
+  private volatile Range abandoned = Range.NONE;
 
   // Written by the thread that delivers. During a pause, the worker clears the failure.
   private volatile @Nullable Trouble failing;
   private volatile Range attempted = Range.NONE;
   private volatile Range isolated = Range.NONE;
+  private volatile long lastFailedAlone;
   private long retryNanos = FIRST_RETRY_NANOS;
 
   FeedConsumer(
@@ -150,12 +152,40 @@ final class FeedConsumer implements EventCursor.Receiver {
     return Optional.ofNullable(failing);
   }
 
-  /// Whether the log has moved past the event that the consumer is stuck on, as after a skip.
+  /// Handles an operator's request to skip the next event, and returns the reason if it must stay.
+  /// A consumer of batches gives up only an event that has failed or hung alone. If a batch hangs,
+  /// its call is abandoned instead.
+  Optional<String> requestSkip(long number) {
+    if (action.batchSize(number) == 1) {
+      return Optional.empty();
+    }
+    if (!node.isLeading()) {
+      return Optional.of(
+          "only the leader knows which event of a batch is at fault, so send the request there");
+    }
+    Range stuck = trouble().map(Trouble::events).orElse(Range.NONE);
+    if (stuck.isBatch() && stuck.contains(number)) {
+      abandoned = stuck;
+      wake.run();
+      return Optional.of(
+          ("the call that hangs is abandoned, and events %d to %d are repeated one by one."
+                  + " If one of them hangs again, `dengine status` will name it")
+              .formatted(stuck.first, stuck.last));
+    }
+    return stuck.contains(number) || lastFailedAlone == number
+        ? Optional.empty()
+        : Optional.of(
+            "event %d has not failed or hung alone; see `dengine status`".formatted(number));
+  }
+
+  /// Whether a skip has abandoned the call that the consumer is stuck in, or the log has moved past
+  /// its event.
   boolean isOvertaken() {
     long recorded = monitor.summary().consumers().getOrDefault(name, 0L);
     Attempt attempt = running;
     Trouble failed = failing;
-    return (attempt != null && attempt.events.first <= recorded)
+    return (attempt != null
+            && (attempt.events.first <= recorded || attempt.events.equals(abandoned)))
         || (failed != null && failed.events.first <= recorded);
   }
 
@@ -226,6 +256,7 @@ final class FeedConsumer implements EventCursor.Receiver {
           failure);
       return true;
     }
+    lastFailedAlone = events.first;
     Trouble before = failing;
     String cause = failure.getClass().getName();
     failing =

@@ -7,6 +7,7 @@ import dengine.engine.spi.Execution;
 import dengine.raft.RoleChange;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -214,6 +215,11 @@ public final class ServiceWorker {
   /// Checks an operator's request to remove a consumer.
   public ConsumerRemoval removal() {
     return new ConsumerRemoval(node, census);
+  }
+
+  /// Returns why a consumer's next event must not be skipped, and abandons a batch that hangs.
+  public Optional<String> requestSkip(String name, long number) {
+    return Optional.ofNullable(consumerNamed(name)).flatMap(it -> it.requestSkip(number));
   }
 
   /// Stops a consumer on this node, if it runs here.

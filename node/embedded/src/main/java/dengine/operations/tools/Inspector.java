@@ -134,10 +134,14 @@ public final class Inspector implements ServiceInspector {
   public List<String> problems() {
     List<String> problems = new ArrayList<>(running().worker().health().warnings());
     if (running instanceof TableService<?, ?> tables && tables.stuckThreads() > 0) {
+      long stuck = tables.stuckThreads();
       problems.add(
-          "%d handlers have overrun their time limit and are still running; the node's log shows"
-                  .formatted(tables.stuckThreads())
-              + " where, and a restart ends them");
+          stuck == 1
+              ? "1 handler has overrun its time limit and is still running; the node's log shows"
+                  + " where, and a restart ends it"
+              : stuck
+                  + " handlers have overrun their time limit and are still running; the node's log"
+                  + " shows where, and a restart ends them");
     }
     if (running instanceof TableService<?, ?> tables) {
       tables.indexObstacles().forEach(obstacle -> problems.add(obstacle.message()));
@@ -363,6 +367,11 @@ public final class Inspector implements ServiceInspector {
                 position >= last
                     ? "the consumer has processed all events, so there is none to skip"
                     : "only the consumer's next event can be skipped, which is " + (position + 1));
+          }
+          Optional<String> refusal =
+              running().worker().requestSkip(skip.getConsumer(), skip.getEvent());
+          if (refusal.isPresent()) {
+            throw new InvalidRequestException("nothing was skipped: " + refusal.get());
           }
           var move = new ServiceEntry.MoveConsumer(skip.getConsumer(), skip.getEvent());
           return running().submitOwn(move, deadline);
