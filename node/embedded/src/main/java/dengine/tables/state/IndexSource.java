@@ -110,6 +110,12 @@ final class IndexSource implements RangeSource {
     return Keys.concat(entry.key, Objects.requireNonNull(entry.value));
   }
 
+  /// Whether this call has written an entry that [#next] has returned.
+  boolean isWritten(Write entry) {
+    int added = isPlainRange() ? 0 : Objects.requireNonNull(entry.value).length;
+    return rows.hasWritten(Arrays.copyOf(entry.key, entry.key.length - added));
+  }
+
   /// Entries have other positions while the index has problems, and a cursor may outlast that.
   @Override
   public byte[] resume(byte[] position) {

@@ -276,7 +276,7 @@ final class RowRange<K, V> implements IndexRows<K, V> {
       return returned != null
           && !returned.add(ByteBuffer.wrap(row.key))
           && access.rows().changes() != changesAtStart
-          && access.rows().hasWritten(entry.key);
+          && index().isWritten(entry);
     }
 
     @Override

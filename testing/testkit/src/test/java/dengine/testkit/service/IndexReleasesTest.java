@@ -307,4 +307,21 @@ final class IndexReleasesTest {
     assertThatThrownBy(() -> first.deploy(release))
         .hasMessageContainingAll(BY_PLAN.name(), "row is 2500");
   }
+
+  @Test
+  void aLoopRaisesAValueOnlyOnceWhileOtherRowsConflict() {
+    var users = withConflict();
+    users.run(it -> it.users.put(5L, new Numbered("bob", 10)));
+
+    users.run(
+        it ->
+            it.users
+                .by(BY_NUMBER)
+                .atLeast(10)
+                .below(1000)
+                .forEach(
+                    row -> it.users.put(row.key(), new Numbered("bob", row.value().number + 100))));
+
+    assertThat(users.keys(it -> it.users.by(BY_NUMBER, 110))).containsExactly(5L);
+  }
 }
