@@ -3,6 +3,7 @@ package dengine.tables.guard;
 import dengine.api.ClosedException;
 import dengine.api.lock.BargingLock;
 import dengine.api.lock.GuardedSet;
+import dengine.machine.service.CallContext;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -36,6 +37,11 @@ public final class Watchdog {
     }
 
     long limitNanos();
+
+    /// How to stay within the limit.
+    default String advice() {
+      return "a command or a timer can " + CallContext.HOW_TO_SPLIT;
+    }
 
     /// Whether it runs on a thread of the application, which keeps its name and its interrupt
     /// status. Such a call must end itself when it is [#abandoned].
@@ -187,7 +193,7 @@ public final class Watchdog {
     }
     running.remove(one);
     stuck.add(one);
-    Overrun overrun = new Overrun(one.call.name(), one.call.limitNanos(), one.thread);
+    Overrun overrun = new Overrun(one.call, one.thread);
     if (!one.call.borrowsThread()) {
       one.call.end();
       one.thread.setName(one.thread.getName() + "-abandoned");

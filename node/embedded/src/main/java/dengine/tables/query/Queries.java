@@ -99,6 +99,8 @@ public final class Queries {
     return run(name, kind, function, policy, deadline, false);
   }
 
+  /// Starts a query, or runs it at once.
+  ///
   /// @param isHere whether the calling thread waits for the policy, and runs the query itself
   public CompletableFuture<Outcome> run(
       String name,

@@ -98,6 +98,11 @@ final class QueryCall implements Watchdog.Call {
     return borrowsThread;
   }
 
+  @Override
+  public String advice() {
+    return "use an index, or read the rows in pages";
+  }
+
   /// Also releases the view.
   @Override
   public synchronized void end() {
