@@ -15,6 +15,7 @@ module dengine.engine {
   exports dengine.engine.latency;
   exports dengine.engine.memory;
   exports dengine.engine.replica to
-      dengine.storage;
+      dengine.storage,
+      dengine.embedded;
   exports dengine.engine.spi;
 }

@@ -1,6 +1,6 @@
 package dengine.storage;
 
-import dengine.engine.replica.EntryBatch;
+import dengine.engine.replica.LogReplay;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.StateMachine;
 import dengine.raft.ClusterVersion;
@@ -87,66 +87,18 @@ final class SurvivorData implements AutoCloseable {
   /// @return where the machine is then, with these members at the cluster version of that index
   /// @throws IllegalArgumentException if there is neither a snapshot nor an entry
   SnapshotPoint replay(StateMachine machine, Membership members) throws IOException {
-    Replay replay = new Replay(machine, firstVersion());
+    var replay = new LogReplay(machine, firstVersion());
     if (snapshot.isPresent()) {
-      replay.restore(snapshot.get());
+      try (InputStream state = snapshot.get().stream()) {
+        replay.restore(snapshot.get().snapshot().point(), state);
+      }
     }
-    entries(replay::apply);
-    return new SnapshotPoint(replay.position, replay.time, members.withVersion(replay.version), 0);
+    entries(entries -> replay.apply(entries, batch -> {}));
+    return replay.point(members, 0);
   }
 
   @Override
   public void close() {
     snapshot.ifPresent(SnapshotFile::close);
-  }
-
-  /// Drives a state machine as a node would.
-  private static final class Replay {
-
-    private final StateMachine machine;
-    private final SupportedVersions supported;
-    private ClusterVersion version = ClusterVersion.OLDEST;
-    private Position position = Position.ORIGIN;
-    private long time;
-
-    Replay(StateMachine machine, ClusterVersion first) {
-      this.machine = machine;
-      this.supported = new SupportedVersions(machine);
-      reach(first);
-    }
-
-    void restore(SnapshotFile file) throws IOException {
-      position = file.snapshot().point().position();
-      time = file.snapshot().point().time();
-      supported.requireNotRetired(version);
-      try (InputStream state = file.stream()) {
-        machine.restore(state, position.index(), position.term(), time);
-      }
-    }
-
-    /// A batch ends with a configuration, whose version applies to the entries after it.
-    void apply(List<Entry> entries) {
-      for (int from = 0; from < entries.size(); ) {
-        int last = from;
-        while (last + 1 < entries.size() && entries.get(last).kind() != Entry.Kind.MEMBERSHIP) {
-          last++;
-        }
-        EntryBatch batch = new EntryBatch(entries.subList(from, last + 1));
-        if (batch.entries().stream().anyMatch(entry -> entry.kind() == Entry.Kind.COMMAND)) {
-          supported.requireNotRetired(version);
-        }
-        machine.apply(batch);
-        position = batch.entries().getLast().position();
-        time = batch.entries().getLast().time();
-        reach(SupportedVersions.versionIn(batch.entries()));
-        from += batch.size();
-      }
-    }
-
-    private void reach(ClusterVersion next) {
-      version = version.max(next);
-      supported.requireKnown(version);
-      machine.setVersion(version.stateMachine());
-    }
   }
 }

@@ -107,6 +107,12 @@ public interface ServiceSupport {
   /// the reason if that does not happen in time, or if the state of any member is in doubt.
   CompletableFuture<List<String>> obstaclesToErasing(long index, Duration patience);
 
+  /// Reads committed entries, without holding back the log's compaction. The future never completes
+  /// if the node stops first, and otherwise on a thread that must not be blocked.
+  ///
+  /// @param maxBytes the first entry may exceed this
+  CompletableFuture<CommittedEntries> committedEntries(long from, int maxBytes);
+
   /// Stops the node because of an error.
   void stopNode(Throwable cause);
 }

@@ -1,5 +1,6 @@
 package dengine.engine.log;
 
+import dengine.engine.application.CommittedEntries;
 import dengine.engine.event.EventQueue;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
@@ -7,15 +8,16 @@ import dengine.engine.spi.LogStore;
 import dengine.raft.Effect;
 import dengine.raft.Event;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 
 /// Reads older entries from disk, on a dedicated thread instead of the event loop's. The core
-/// requests at most one read per peer and one for the state machine at a time, so the queue needs
-/// no bound of its own.
+/// requests at most one read per peer and one for the state machine at a time, and the archive
+/// requests one more, so the queue needs no bound of its own.
 public final class LogReader {
 
   private final LogStore log;
   private final EventQueue loop;
-  private final ConcurrentLinkedQueue<Effect.ReadEntries> queue = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
   private final Execution.Worker worker;
 
   public LogReader(String name, LogStore log, Clock clock, Execution execution, EventQueue loop) {
@@ -29,7 +31,27 @@ public final class LogReader {
   }
 
   public void submit(Effect.ReadEntries read) {
-    queue.add(read);
+    queue.add(
+        () ->
+            loop.post(
+                new Event.EntriesRead(
+                    read.reader(),
+                    read.from(),
+                    log.read(read.from(), read.upTo(), read.maxBytes())),
+                false));
+    worker.wake();
+  }
+
+  /// Reads entries that the core may compact meanwhile.
+  ///
+  /// @param bounds what the core has now, without entries
+  public void submit(
+      LogFloor floor,
+      CommittedEntries bounds,
+      long from,
+      int maxBytes,
+      Consumer<CommittedEntries> result) {
+    queue.add(() -> result.accept(floor.read(log, bounds, from, maxBytes)));
     worker.wake();
   }
 
@@ -39,7 +61,7 @@ public final class LogReader {
   }
 
   private long round() {
-    Effect.ReadEntries read = queue.poll();
+    Runnable read = queue.poll();
     while (read != null) {
       // A callback that ran on this thread may have left its interrupt flag set.
       Thread.interrupted();
@@ -49,12 +71,9 @@ public final class LogReader {
     return Long.MAX_VALUE;
   }
 
-  private void run(Effect.ReadEntries read) {
+  private void run(Runnable read) {
     try {
-      loop.post(
-          new Event.EntriesRead(
-              read.reader(), read.from(), log.read(read.from(), read.upTo(), read.maxBytes())),
-          false);
+      read.run();
     } catch (Throwable failure) {
       // Rule L10: a read error is not the end of the data.
       loop.post(new Event.StorageFailed(failure), false);

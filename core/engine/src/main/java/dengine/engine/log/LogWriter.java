@@ -44,6 +44,7 @@ public final class LogWriter {
   private record AfterSync(Runnable action, Consumer<Throwable> otherwise) {}
 
   private final LogStore log;
+  private final LogFloor floor = new LogFloor();
   private final MetaStore meta;
   private final Persistence persistence;
   private final int maxBatchBytes;
@@ -122,6 +123,7 @@ public final class LogWriter {
   public CompletableFuture<List<Path>> deleteEarlierFiles(Position upTo) {
     return inOrder(
         () -> {
+          floor.raise(upTo);
           log.compact(upTo);
           return ((ErasableLog) log).earlierFiles();
         });
@@ -162,6 +164,10 @@ public final class LogWriter {
     for (AfterSync next = afterSync.poll(); next != null; next = afterSync.poll()) {
       next.otherwise.accept(why);
     }
+  }
+
+  public LogFloor floor() {
+    return floor;
   }
 
   /// Times each sync.
@@ -252,6 +258,9 @@ public final class LogWriter {
                 .formatted(change.sequence(), lastSequence));
       }
       lastSequence = change.sequence();
+      if (change.reset().isPresent()) {
+        floor.raise(change.reset().get().position());
+      }
       ClusterVersion version = SupportedVersions.versionIn(change);
       if (!version.equals(ClusterVersion.OLDEST)) {
         meta.recordVersion(version);
@@ -283,6 +292,7 @@ public final class LogWriter {
     switch (queue.peek()) {
       case Effect.Compact(Position upTo) -> {
         queue.remove();
+        floor.raise(upTo);
         log.compact(upTo);
       }
       case Effect.Found(Membership initialMembers) -> {

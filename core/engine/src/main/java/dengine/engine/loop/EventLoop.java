@@ -4,6 +4,7 @@ import dengine.engine.Condition;
 import dengine.engine.Configuration;
 import dengine.engine.NodeException;
 import dengine.engine.NodeStatus;
+import dengine.engine.application.CommittedEntries;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.EventQueue;
 import dengine.engine.event.LeadershipTransfer;
@@ -153,6 +154,12 @@ public final class EventLoop implements EventQueue {
   /// Runs an action in a later turn, unless the node has stopped by then.
   void run(Runnable action) {
     executor.submit(new LoopEvent.Task(action), false);
+  }
+
+  /// The bounds of the entries that are committed and durable. Only during a turn.
+  CommittedEntries committed() {
+    return new CommittedEntries(
+        raft.base(), Math.min(raft.commit(), raft.durableIndex()), List.of());
   }
 
   public Components components() {

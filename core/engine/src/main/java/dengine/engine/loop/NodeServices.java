@@ -1,5 +1,6 @@
 package dengine.engine.loop;
 
+import dengine.engine.application.CommittedEntries;
 import dengine.engine.application.DivergenceListener;
 import dengine.engine.application.QuotaReserve;
 import dengine.engine.application.ServiceReadiness;
@@ -138,6 +139,19 @@ public final class NodeServices implements ServiceSupport {
         () -> Optional.ofNullable(loop.replicas().outOfService()),
         loop.replicas().feed()::current,
         loop.replicas().comparesDigests);
+  }
+
+  @Override
+  public CompletableFuture<CommittedEntries> committedEntries(long from, int maxBytes) {
+    var result = new CompletableFuture<CommittedEntries>();
+    EventLoop.Components parts = loop.components();
+    loop.run(
+        () ->
+            parts
+                .reader()
+                .submit(
+                    parts.writer().floor(), loop.committed(), from, maxBytes, result::complete));
+    return result;
   }
 
   @Override
