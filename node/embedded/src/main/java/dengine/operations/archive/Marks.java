@@ -1,0 +1,91 @@
+package dengine.operations.archive;
+
+import dengine.engine.Node;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Takes a node's marks, and keeps them until they are published. A mark follows a linearizable
+/// read, so a node that is behind or cut off never dates an old state as new. Owned by the thread
+/// of its [LogArchiver].
+final class Marks {
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  private record Reading(long index, OptionalLong millis, long nanoTime) {}
+
+  private final Node node;
+  private final Runnable wake;
+  private final Deque<Reading> unpublished = new ArrayDeque<>();
+  private @Nullable CompletableFuture<Reading> pending;
+  private long confirmed;
+
+  Marks(Node node, Runnable wake) {
+    this.node = node;
+    this.wake = wake;
+  }
+
+  /// Starts a read, unless one is pending.
+  void request() {
+    if (pending == null) {
+      pending = node.read(true, this::read, Runnable::run, TIMEOUT);
+      var unused = pending.whenComplete((reading, failure) -> wake.run());
+    }
+  }
+
+  /// The clock is read last, so that no write up to the index is later.
+  private Reading read() {
+    return new Reading(node.appliedIndex(), node.services().timeOfDay(), node.clock().nanoTime());
+  }
+
+  /// Takes the result of a read that has ended. Without a quorum there is none.
+  void collect() {
+    CompletableFuture<Reading> ended = pending;
+    if (ended == null || !ended.isDone()) {
+      return;
+    }
+    pending = null;
+    if (!ended.isCompletedExceptionally()) {
+      Reading reading = ended.resultNow();
+      confirmed = reading.index;
+      if (unpublished.size() == ArchiveContent.MAX_MARKS) {
+        unpublished.removeFirst();
+      }
+      if (reading.millis.isPresent()) {
+        unpublished.add(reading);
+      }
+    }
+  }
+
+  /// An index that covers everything that was committed before the last [#forgetConfirmed]; 0 if
+  /// none is known yet.
+  long confirmed() {
+    return confirmed;
+  }
+
+  void forgetConfirmed() {
+    confirmed = 0;
+    pending = null;
+  }
+
+  /// The unpublished marks up to an index.
+  List<Mark> upTo(long index) {
+    return unpublished.stream()
+        .takeWhile(it -> it.index <= index)
+        .map(it -> new Mark(it.index, Instant.ofEpochMilli(it.millis.orElseThrow())))
+        .toList();
+  }
+
+  /// Forgets the first marks, and returns the monotonic time of the last of them.
+  OptionalLong published(int count) {
+    OptionalLong newest = OptionalLong.empty();
+    for (int i = 0; i < count; i++) {
+      newest = OptionalLong.of(unpublished.removeFirst().nanoTime);
+    }
+    return newest;
+  }
+}
