@@ -23,9 +23,10 @@ public final class CommandProcess {
   }
 
   /// Starts a command with additional JVM options.
-  static ChildProcess start(Path scratch, List<String> options, String... arguments) {
-    List<String> all = new ArrayList<>(options);
-    all.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"));
+  public static ChildProcess start(Path scratch, List<String> options, String... arguments) {
+    List<String> all =
+        new ArrayList<>(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"));
+    all.addAll(options);
     all.add("-Djava.io.tmpdir=" + scratch);
     return Launcher.java(all, "dengine.cli.Main", arguments)
         .environment("XDG_STATE_HOME", scratch.toString())

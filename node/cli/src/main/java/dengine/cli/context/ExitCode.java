@@ -33,5 +33,8 @@ public final class ExitCode {
   /// The configuration is invalid, or there is no Java that is new enough.
   public static final int CONFIGURATION = 78;
 
+  /// A signal ended the command before its work was complete.
+  public static final int INTERRUPTED = 130;
+
   private ExitCode() {}
 }

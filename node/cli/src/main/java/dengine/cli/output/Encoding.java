@@ -8,7 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// The text form of keys and values in arguments and output.
 public enum Encoding {
@@ -38,6 +40,14 @@ public enum Encoding {
       case HEX -> Optional.of(HexFormat.of().formatHex(bytes.unsafeArray()));
       case BASE64 -> Optional.of(Base64.getEncoder().encodeToString(bytes.unsafeArray()));
     };
+  }
+
+  /// Adds bytes to a JSON object, with the suffix `_base64` if they are invalid in this encoding.
+  public void put(Map<String, @Nullable Object> object, String name, Bytes bytes) {
+    encode(bytes)
+        .ifPresentOrElse(
+            text -> object.put(name, text),
+            () -> object.put(name + "_base64", BASE64.encode(bytes).orElseThrow()));
   }
 
   /// Writes bytes for the cell of a table: in hexadecimal unless they are printable text.

@@ -59,11 +59,7 @@ public final class FormatOptions {
 
   /// Adds bytes to a JSON object: as `"key"` if they are text, otherwise as `"key_base64"`.
   public void putBytes(Map<String, @Nullable Object> object, String name, Bytes bytes) {
-    encoding
-        .encode(bytes)
-        .ifPresentOrElse(
-            text -> object.put(name, text),
-            () -> object.put(name + "_base64", Encoding.BASE64.encode(bytes).orElseThrow()));
+    encoding.put(object, name, bytes);
   }
 
   /// A JSON object with a key as its first member.

@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Formats maps, lists, strings, numbers, booleans and null as one line of JSON.
@@ -43,6 +44,19 @@ public final class Json {
       object.put(String.valueOf(members[i]), members[i + 1]);
     }
     return object;
+  }
+
+  /// Escapes the control characters in a line, which a terminal could interpret.
+  public static String printable(String line) {
+    for (int i = 0; i < line.length(); i++) {
+      if (Character.isISOControl(line.charAt(i))) {
+        return line.codePoints()
+            .mapToObj(
+                it -> Character.isISOControl(it) ? "\\u%04x".formatted(it) : Character.toString(it))
+            .collect(Collectors.joining());
+      }
+    }
+    return line;
   }
 
   private static void write(JsonWriter writer, @Nullable Object value) throws IOException {

@@ -1,6 +1,7 @@
 package dengine.cli.rows;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dengine.cli.output.Progress;
 import dengine.cli.rows.RowImport.Existing;
 import dengine.cli.rows.StagedRows.Turn;
 import dengine.proto.v1.ChangeRowsResponse;

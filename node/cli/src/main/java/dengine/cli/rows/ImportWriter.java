@@ -3,6 +3,7 @@ package dengine.cli.rows;
 import dengine.api.DEngineException;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
+import dengine.cli.output.Progress;
 import dengine.cli.rows.RowImport.Existing;
 import dengine.cli.rows.StagedRows.Turn;
 import dengine.proto.v1.ChangeRowsResponse;

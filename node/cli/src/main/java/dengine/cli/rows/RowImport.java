@@ -3,6 +3,7 @@ package dengine.cli.rows;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.export.RowSource;
+import dengine.cli.output.Progress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.FileTime;

@@ -52,11 +52,11 @@ final class ExportLines {
   }
 
   void print(String table, List<RowPage.Row> page) {
-    String start = "{\"table\":" + escaped(Json.of(table)) + ",\"key\":";
+    String start = "{\"table\":" + Json.printable(Json.of(table)) + ",\"key\":";
     StringBuilder text = new StringBuilder();
     for (RowPage.Row row : page) {
-      text.append(rows++ == 0 ? "" : END_OF_ROW).append(start).append(escaped(row.getKey()));
-      text.append(",\"value\":").append(escaped(row.getValue()));
+      text.append(rows++ == 0 ? "" : END_OF_ROW).append(start).append(Json.printable(row.getKey()));
+      text.append(",\"value\":").append(Json.printable(row.getValue()));
       if (row.hasConversions()) {
         text.append(",\"conversions\":").append(row.getConversions());
       }
@@ -65,15 +65,6 @@ final class ExportLines {
     if (!page.isEmpty()) {
       lastKeys.put(table, page.getLast().getKey());
     }
-  }
-
-  private static String escaped(String json) {
-    for (int i = 0; i < json.length(); i++) {
-      if (Character.isISOControl(json.charAt(i))) {
-        return ToolCommand.text(json);
-      }
-    }
-    return json;
   }
 
   private void write(String text) {

@@ -4,12 +4,12 @@ import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.ServiceToolCalls;
+import dengine.cli.output.Json;
 import dengine.proto.v1.ListServicesRequest;
 import dengine.proto.v1.ListServicesResponse;
 import dengine.proto.v1.ServiceInfo;
 import java.io.Console;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /// A command that uses a node's tools for services.
 abstract class ToolCommand extends ClusterCommand {
@@ -68,10 +68,6 @@ abstract class ToolCommand extends ClusterCommand {
 
   /// An application's text, without what a terminal would interpret.
   static String text(String value) {
-    return value
-        .codePoints()
-        .mapToObj(
-            it -> Character.isISOControl(it) ? "\\u%04x".formatted(it) : Character.toString(it))
-        .collect(Collectors.joining());
+    return Json.printable(value);
   }
 }

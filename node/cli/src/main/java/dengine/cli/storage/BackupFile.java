@@ -4,6 +4,7 @@ import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
+import dengine.cli.context.TemporaryFile;
 import dengine.engine.file.PortableFiles;
 import dengine.engine.spi.StorageException;
 import dengine.storage.Disk;
@@ -16,6 +17,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
@@ -27,6 +29,11 @@ public final class BackupFile implements AutoCloseable {
   /// Gives the complete file its final name; fails if another file has it.
   interface Naming {
     void link(Path name, Path existing) throws IOException;
+  }
+
+  /// Writes a backup to a new file, and describes it.
+  interface Writing<T> {
+    T to(Path file) throws IOException;
   }
 
   private final Path file;
@@ -51,9 +58,7 @@ public final class BackupFile implements AutoCloseable {
 
   static BackupFile create(Path file, Naming naming) {
     PathCheck.toBeWritten(file);
-    Path part =
-        file.resolveSibling(
-            file.getFileName() + "." + Long.toHexString(NewCluster.randomId()) + ".part");
+    Path part = partOf(file);
     try {
       FileChannel channel = PortableFiles.create(part);
       // For Ctrl-C. Has no effect after the file was renamed or deleted.
@@ -61,6 +66,36 @@ public final class BackupFile implements AutoCloseable {
       return new BackupFile(file, part, channel, naming);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write " + part + ": " + PathCheck.reason(e), e);
+    }
+  }
+
+  /// A new temporary name beside a file, which [#warnOfAbandoned] recognizes.
+  static Path partOf(Path file) {
+    return file.resolveSibling(
+        file.getFileName() + "." + Long.toHexString(NewCluster.randomId()) + ".part");
+  }
+
+  /// Rejects a name that is taken, before any work is done.
+  static void requireNew(Path file, CommandContext context) {
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      throw CommandException.usage(file + " already exists; nothing was done: choose another name");
+    }
+    warnOfAbandoned(file, context);
+  }
+
+  /// Goes through a file, because a pipe cannot take back an incomplete or corrupt backup.
+  @SuppressWarnings("SystemConsoleNull") // since Java 25 it is null again without a terminal
+  static <T> T toStandardOutput(CommandContext context, Writing<T> writing) throws IOException {
+    if (System.console() != null) {
+      throw CommandException.usage("a backup is binary: redirect the output, or name a file");
+    }
+    try (TemporaryFile copy = TemporaryFile.create(context.environment(), "backup")) {
+      T written = writing.to(copy.path());
+      Files.copy(copy.path(), context.out());
+      if (context.out().checkError()) {
+        throw new IOException("cannot write to standard output: the backup is incomplete");
+      }
+      return written;
     }
   }
 
@@ -137,12 +172,23 @@ public final class BackupFile implements AutoCloseable {
 
       @Override
       public void write(byte[] content, int offset, int length) throws IOException {
-        ByteBuffer buffer = ByteBuffer.wrap(content, offset, length);
-        while (buffer.hasRemaining()) {
-          bytes += channel.write(buffer);
-        }
+        writeFully(ByteBuffer.wrap(content, offset, length));
       }
     };
+  }
+
+  void append(ByteBuffer buffer) {
+    try {
+      writeFully(buffer);
+    } catch (IOException e) {
+      throw cannotWrite(e);
+    }
+  }
+
+  private void writeFully(ByteBuffer buffer) throws IOException {
+    while (buffer.hasRemaining()) {
+      bytes += channel.write(buffer);
+    }
   }
 
   UncheckedIOException cannotWrite(IOException e) {

@@ -1,8 +1,9 @@
 package dengine.cli.storage;
 
+import dengine.engine.memory.MemoryShare;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.SnapshotParts;
-import dengine.engine.spi.StateMachine;
+import dengine.kv.Footprint;
 import dengine.kv.KvStore;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.command.Action;
@@ -17,9 +18,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// The key-value store to which `recover` applies a survivor's log.
+/// The key-value store to which `recover` applies a survivor's log, and `snapshot replay` an
+/// archive. It keeps no history.
 ///
-/// @param dataBytes the size of the survivor's snapshot and log entries
+/// @param dataBytes the size of the snapshot and log entries
 record OfflineStore(long dataBytes) {
 
   private static final int READ_BYTES = 1 << 20;
@@ -28,7 +30,7 @@ record OfflineStore(long dataBytes) {
   private static final int HEAP_PER_BYTE = 16;
 
   /// More than fits in any heap.
-  private static final long UNKNOWN_BYTES = Long.MAX_VALUE / 2;
+  static final OfflineStore ON_DISK = new OfflineStore(Long.MAX_VALUE / 2);
 
   /// Empty if any of the survivor's data belongs to another state machine: applying that to the
   /// store would lose it.
@@ -40,7 +42,7 @@ record OfflineStore(long dataBytes) {
         if (!RevisionGap.isOfStore(snapshot)) {
           return Optional.empty();
         }
-        bytes = isCompressed(snapshot) ? UNKNOWN_BYTES : snapshot.snapshot().bytes();
+        bytes = of(snapshot).dataBytes;
       }
     }
     RecoveredLog log = survivor.inspect().recovered().log();
@@ -60,6 +62,20 @@ record OfflineStore(long dataBytes) {
     return Optional.of(new OfflineStore(bytes));
   }
 
+  /// The store for a snapshot of a key-value store.
+  static OfflineStore of(SnapshotFile snapshot) {
+    return isCompressed(snapshot) ? ON_DISK : new OfflineStore(snapshot.snapshot().bytes());
+  }
+
+  /// Whether a store is in memory, and leaves too little of it for further entries.
+  static boolean hasOutgrown(GuardedStore store, MemoryBudget memory) {
+    if (!(store.unguarded() instanceof KvStore)) {
+      return false;
+    }
+    Footprint size = store.footprint();
+    return size.heldBytes() + size.indexBytes() > MemoryShare.DATA.of(memory);
+  }
+
   /// RocksDB's own files are compressed, so their size says little about that of the data.
   private static boolean isCompressed(SnapshotFile snapshot) {
     return snapshot.parts().filter(it -> !it.format().equals(SnapshotParts.STREAM)).isPresent();
@@ -72,7 +88,7 @@ record OfflineStore(long dataBytes) {
   }
 
   /// Opens an empty store: on RocksDB in the scratch directory if the data may not fit in memory.
-  StateMachine open(Path scratch, MemoryBudget memory) {
+  GuardedStore open(Path scratch, MemoryBudget memory) {
     boolean fits = dataBytes <= memory.heapBytes() / HEAP_PER_BYTE;
     return new GuardedStore(fits ? new KvStore() : RocksStore.open(RocksOptions.of(scratch)));
   }

@@ -1,14 +1,13 @@
 package dengine.cli.storage;
 
 import dengine.api.Snapshot;
+import dengine.cli.archive.ArchiveOption;
 import dengine.cli.context.CliCommand;
 import dengine.cli.context.ClusterCommand;
 import dengine.cli.context.CommandContext;
-import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.InputFiles;
 import dengine.cli.context.PathCheck;
-import dengine.cli.context.TemporaryFile;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
 import dengine.engine.spi.SnapshotStore;
@@ -21,7 +20,6 @@ import dengine.storage.StorageOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -36,12 +34,14 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "snapshot",
-    description = "Take, save, verify and restore snapshots.",
+    description = "Take, save, verify, replay and restore snapshots.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       SnapshotCommand.Create.class,
       SnapshotCommand.Save.class,
       SnapshotCommand.Verify.class,
+      ChangesCommand.class,
+      ReplayCommand.class,
       SnapshotCommand.Restore.class,
     })
 public final class SnapshotCommand {
@@ -99,35 +99,16 @@ public final class SnapshotCommand {
     @Override
     public Integer call() throws IOException {
       if (InputFiles.isDash(file)) {
-        saveToStandardOutput();
+        Snapshot saved = BackupFile.toStandardOutput(context, this::save);
+        context.report("saved " + saved.bytes() + " bytes at index " + saved.index());
       } else {
         print(save(file), output, context);
       }
       return ExitCode.OK;
     }
 
-    /// Goes through a file, because a pipe cannot take back an interrupted or corrupt transfer.
-    @SuppressWarnings("SystemConsoleNull") // since Java 25 it is null again without a terminal
-    private void saveToStandardOutput() throws IOException {
-      if (System.console() != null) {
-        throw CommandException.usage("a backup is binary: redirect the output, or name a file");
-      }
-      try (TemporaryFile copy = TemporaryFile.create(context.environment(), "backup")) {
-        Snapshot saved = save(copy.path());
-        Files.copy(copy.path(), context.out());
-        if (context.out().checkError()) {
-          throw new IOException("cannot write to standard output: the backup is incomplete");
-        }
-        context.report("saved " + saved.bytes() + " bytes at index " + saved.index());
-      }
-    }
-
     private Snapshot save(Path target) {
-      if (Files.exists(target)) {
-        throw CommandException.usage(
-            target + " already exists; nothing was done: choose another name");
-      }
-      BackupFile.warnOfAbandoned(target, context);
+      BackupFile.requireNew(target, context);
       try (BackupFile backup = BackupFile.create(target)) {
         Snapshot saved =
             cluster.withConnection(
@@ -143,9 +124,14 @@ public final class SnapshotCommand {
 
   @Command(
       name = "verify",
-      description = "Check every byte of a backup or snapshot file, and count its keys.")
+      description = {
+        "Check every byte of a backup or snapshot file, and count its keys.",
+        "If the backup has an archive, check that too, and show how far a replay can reach."
+      })
   static final class Verify extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
+
+    @Mixin ArchiveOption archives = new ArchiveOption();
 
     @Parameters(paramLabel = "FILE", description = "The file, or - for standard input.")
     Path file = Path.of("");
@@ -159,6 +145,7 @@ public final class SnapshotCommand {
         Map<String, @Nullable Object> facts = description(snapshot);
         countKeys(snapshot).ifPresent(keys -> facts.put("keys", keys));
         facts.put("verdict", "ok");
+        facts.putAll(archives.reach(file, snapshot, context));
         output.print(context, facts);
       } catch (StorageException.Corrupt e) {
         throw BackupFile.unusable(file, e);

@@ -172,7 +172,8 @@ public final class TableBrowser {
     return page.build();
   }
 
-  private static JsonRow asJson(StoredTable format, byte[] position, byte[] value) {
+  /// Converts a stored row, whose key has no prefix.
+  public static JsonRow asJson(StoredTable format, byte[] position, byte[] value) {
     return new JsonRow(
         format.isCell() ? "null" : format.keyJson(position),
         new String(value, 1, value.length - 1, StandardCharsets.UTF_8),

@@ -198,7 +198,8 @@ public final class StoredTable {
     return keys().layout.read(ByteBuffer.wrap(key));
   }
 
-  private static String undecodable(byte[] key) {
+  /// The JSON of a key whose format is not known.
+  public static String undecodable(byte[] key) {
     return "{\"undecodable\":\"" + HexFormat.of().formatHex(key) + "\"}";
   }
 

@@ -1,0 +1,138 @@
+package dengine.cli.archive;
+
+import dengine.cli.context.CommandContext;
+import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
+import dengine.cli.context.PathCheck;
+import dengine.cli.output.Json;
+import dengine.cli.output.Progress;
+import dengine.operations.archive.Archive;
+import dengine.operations.archive.ReplayPlan;
+import dengine.operations.archive.Target;
+import dengine.storage.Disk;
+import dengine.storage.SnapshotFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// Locates the archive that continues a backup.
+public final class ArchiveOption {
+
+  @Option(
+      names = "--archive",
+      paramLabel = "DIR",
+      description =
+          "The directory with the .arc files. Default: log-nodeID-DISKID beside the backup, as in"
+              + " the backup's name.")
+  @Nullable Path directory;
+
+  /// What a plan needs to know of a backup.
+  public static ReplayPlan.Base baseOf(SnapshotFile backup) {
+    return new ReplayPlan.Base(
+        backup.clusterId(),
+        backup.snapshot().point(),
+        Instant.ofEpochMilli(backup.snapshot().createdMillis()));
+  }
+
+  /// The given archive, or else an existing one beside the backup or the file that it links to.
+  Optional<Archive> find(Path backup) throws IOException {
+    if (directory != null) {
+      PathCheck.directory(directory, "archive");
+      var given = new Archive(Disk.system(), directory);
+      List<String> inside = archivesIn(directory);
+      if (!inside.isEmpty() && given.files().isEmpty()) {
+        throw CommandException.usage(
+            directory + " is not an archive itself; pass " + String.join(" or ", inside));
+      }
+      return Optional.of(given);
+    }
+    return Stream.of(backup, backup.toRealPath())
+        .flatMap(file -> Archive.beside(Disk.system(), file).stream())
+        .filter(archive -> Files.isDirectory(archive.path()))
+        .findFirst();
+  }
+
+  /// The archive of a backup. Never guesses one, because it could hold another history.
+  public Archive require(Path backup) throws IOException {
+    Optional<Archive> found = find(backup);
+    if (found.isPresent()) {
+      return found.get();
+    }
+    String why =
+        Archive.beside(Disk.system(), backup)
+            .map(
+                it ->
+                    "the archive "
+                        + it.path()
+                        + " does not exist. A node writes it only with backup.continuous = true")
+            .orElse(
+                "the name of "
+                    + backup
+                    + " does not identify an archive, as that of a scheduled backup does");
+    List<String> nearby = archivesIn(backup.resolveSibling(""));
+    throw new CommandException(
+        ExitCode.NODE_STOPPED,
+        why
+            + "; name an archive of the same cluster with "
+            + (nearby.isEmpty() ? "--archive DIR" : String.join(" or ", nearby)));
+  }
+
+  private static List<String> archivesIn(Path parent) throws IOException {
+    try (Stream<Path> all = Files.list(parent)) {
+      return all.filter(it -> String.valueOf(it.getFileName()).startsWith("log-node"))
+          .map(it -> "--archive " + it)
+          .sorted()
+          .toList();
+    }
+  }
+
+  /// Verifies the archive from a backup up to a target, and reports the progress.
+  public static ReplayPlan plan(
+      Archive archive, ReplayPlan.Base backup, Target target, CommandContext context)
+      throws IOException {
+    var progress = new Progress(context::report, System::nanoTime);
+    long start = backup.point().position().index();
+    ReplayPlan plan =
+        ReplayPlan.of(
+            archive,
+            backup,
+            target,
+            file -> progress.update("verified", file.lastIndex() - start, 0, "archived revisions"));
+    plan.unfinished()
+        .ifPresent(
+            file ->
+                context.report(
+                    "warning: ignoring " + archive.pathOf(file) + ", which is an incomplete copy"));
+    return plan;
+  }
+
+  /// Describes how far a backup reaches; empty if it has no archive. A problem of the archive is
+  /// only a warning, because the backup itself can still be restored.
+  public Map<String, @Nullable Object> reach(
+      Path file, SnapshotFile backup, CommandContext context) {
+    Map<String, @Nullable Object> facts = Json.object();
+    try {
+      Optional<Archive> archive = find(file);
+      if (archive.isPresent()) {
+        facts.put("archive", archive.get().path().toString());
+        ReplayPlan plan = plan(archive.get(), baseOf(backup), new Target.Latest(), context);
+        facts.put("reaches_revision", plan.revision());
+        facts.put("reaches_time", plan.mark().map(it -> it.time().toString()).orElse(null));
+        plan.obstacle().ifPresent(why -> facts.put("archive_problem", why));
+      }
+    } catch (IOException unreadable) {
+      facts.put("archive_problem", "cannot read the archive: " + PathCheck.text(unreadable));
+    }
+    if (facts.get("archive_problem") instanceof String problem) {
+      context.report("warning: " + problem);
+    }
+    return facts;
+  }
+}

@@ -1,0 +1,55 @@
+package dengine.cli.archive;
+
+import dengine.operations.archive.Archive;
+import dengine.operations.archive.ArchiveFile;
+import dengine.operations.archive.Mark;
+import dengine.operations.archive.ReplayPlan;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.Optional;
+
+/// Dates ascending revisions with the first mark at or after each. That mark may be many files
+/// ahead of the replay, so this class reads the files separately. Not thread-safe.
+public final class ChangeTimes {
+
+  private final Archive archive;
+  private final Iterator<ArchiveFile> files;
+  private final Deque<Mark> marks = new ArrayDeque<>();
+
+  public ChangeTimes(ReplayPlan plan) {
+    this.archive = plan.archive();
+    this.files = plan.files().iterator();
+  }
+
+  /// Empty if the archive ends before the next mark.
+  Optional<Instant> of(long revision) {
+    while (hasMark() && marks.getFirst().revision() < revision) {
+      marks.removeFirst();
+    }
+    return Optional.ofNullable(marks.peekFirst()).map(Mark::time);
+  }
+
+  /// Skips the marks before a time, and returns the first revision that they do not date.
+  public long firstSince(Instant time) {
+    long earlier = 0;
+    while (hasMark() && marks.getFirst().time().isBefore(time)) {
+      earlier = marks.removeFirst().revision();
+    }
+    return earlier + 1;
+  }
+
+  private boolean hasMark() {
+    try {
+      while (marks.isEmpty() && files.hasNext()) {
+        marks.addAll(archive.read(files.next()).marks());
+      }
+      return !marks.isEmpty();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
