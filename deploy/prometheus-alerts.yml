@@ -260,6 +260,15 @@ groups:
           summary: "A backup failed on node {{ $labels.node }} of {{ $labels.job }} within the last hour."
           description: "The node retries, and event=backup-failed in its log gives the cause. Check the free space and permissions of backup.directory."
 
+      - alert: DEngineArchiveTooOld
+        expr: dengine_backup_archive_age_seconds > 120
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The last {{ $value | humanizeDuration }} cannot be restored from the backups of node {{ $labels.node }} of {{ $labels.job }}."
+          description: "The archive cannot be written, or needs a backup after a gap, or the node has no quorum. Run dengine status, and look for event=archive-failed or event=archive-gap in the node's log."
+
       - alert: DEngineConsumerStalled
         expr: dengine_service_consumer_stalled_seconds > 60
         for: 1m

@@ -46,6 +46,32 @@ final class NodeWarningsTest {
   }
 
   @Test
+  void theArchiveIsShownWithItsFailureOrItsAge() throws IOException {
+    Path backups = Files.createFile(directory.resolve("copies"));
+    var config =
+        config()
+            .set("backup.directory", backups.toString())
+            .set("backup.interval", "2s")
+            .set("backup.continuous", "true");
+    try (var server = StandaloneEngine.start(config.build())) {
+      await().atMost(LONG).until(() -> status("table").contains("archiving failed: " + backups));
+      assertThat(status("json")).contains("\"continues_backup\":false");
+      assertThat(server.scrapeMetrics())
+          .containsPattern("archive_failures_total\\S+ [1-9]")
+          .containsPattern("archive_age_seconds\\S+ [0.]*[1-9]");
+
+      Files.delete(backups);
+
+      await()
+          .atMost(LONG)
+          .until(
+              () ->
+                  status("json").matches("(?s).*\"continues_backup\":true[^}]*\"failure\":null.*"));
+      assertThat(status("table")).contains("Node 1: archived up to ", backups + "/log-node1-");
+    }
+  }
+
+  @Test
   void aUrlDoesNotBecomeALocalDirectory() {
     try (var _ = StandaloneEngine.start(config().set("backup.directory", "s3://b/x").build())) {
       await().atMost(LONG).until(() -> status("table").contains("failed: backup.directory: URLs"));

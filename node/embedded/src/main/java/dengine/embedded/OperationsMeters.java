@@ -6,6 +6,7 @@ import dengine.operations.Operations;
 import dengine.operations.RequestLatency;
 import dengine.operations.backup.ScheduledBackups;
 import dengine.operations.http.HttpLoad;
+import dengine.proto.v1.ArchiveStatus;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.util.Locale;
@@ -111,5 +112,15 @@ final class OperationsMeters {
         "dengine.backup.failures",
         "failed attempts to take a scheduled backup or to delete old ones",
         ScheduledBackups::failures);
+    backups.gauge(
+        "dengine.backup.archive.age",
+        SECONDS,
+        "age of the newest moment that the backups and the archive can restore,"
+            + " or the uptime if there is none; 0 without `backup.continuous`",
+        schedule -> schedule.archiveStatus().map(ArchiveStatus::getAgeMs).orElse(0L) / 1e3);
+    backups.counter(
+        "dengine.backup.archive.failures",
+        "failed attempts to write the archive",
+        schedule -> schedule.archiveStatus().map(ArchiveStatus::getFailures).orElse(0L));
   }
 }

@@ -17,6 +17,7 @@ final class UnsupportedSettings {
 
   private static final String SERVE_CLIENTS = "cluster.serve_clients";
   private static final String EAGER_ROLLOUT = "cluster.eager_rollout";
+  private static final String CONTINUOUS_BACKUP = "backup.continuous";
   private static final String LISTEN_ADDRESS = "cluster.listen_address";
   private static final String DEFAULT_POLICY = "raft.read_consistency.default_policy";
   private static final String CLIENT_OVERRIDE = "raft.read_consistency.allow_client_override";
@@ -67,8 +68,7 @@ final class UnsupportedSettings {
                 "a Replica serves no remote callers; remove it, or define the state machine as"
                     + " a Service and run it with a ServiceReplica"));
       } else if (!storesKeys && appliesOnlyToKeys(key)) {
-        problems.add(
-            problem(setting, "applies only to the key-value store; remove it for a Replica"));
+        problems.add(problem(setting, whyNotForReplica(key)));
       } else if (key.startsWith("monitoring.service_") && !runsService) {
         warnings.add(describe(setting) + " has no effect: this node runs no service");
       } else if (key.equals(EAGER_ROLLOUT) && !(storesKeys && runsService)) {
@@ -141,8 +141,17 @@ final class UnsupportedSettings {
     return setting.origin() + ": " + setting.key() + " = " + setting.toml();
   }
 
+  private static String whyNotForReplica(String key) {
+    return key.equals(CONTINUOUS_BACKUP)
+        ? "applies only to the key-value store and to tables, because plain fields and custom state"
+            + " machines cannot be replayed without their code; remove it, and shorten"
+            + " backup.interval instead"
+        : "applies only to the key-value store; remove it for a Replica";
+  }
+
   private static boolean appliesOnlyToKeys(String key) {
     return key.equals(CLIENT_OVERRIDE)
+        || key.equals(CONTINUOUS_BACKUP)
         || key.equals("security.administrator_file")
         || key.startsWith("raft.watch.")
         || key.startsWith("storage.")

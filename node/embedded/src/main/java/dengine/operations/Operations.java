@@ -26,6 +26,7 @@ import dengine.kv.access.CallerAware;
 import dengine.machine.service.ServiceEndpoint;
 import dengine.operations.api.ApiLimits;
 import dengine.operations.api.ServiceApi;
+import dengine.operations.backup.ArchiveThread;
 import dengine.operations.backup.ScheduledBackups;
 import dengine.operations.console.ClusterPage;
 import dengine.operations.console.StoreAccess;
@@ -268,6 +269,7 @@ public final class Operations {
             () -> running.stored().map(ServiceLeftovers::describe).orElse(List.of()),
             () -> OutsideCopies.of(settings),
             Optional.of(settings.dataDir()));
+    archiver().ifPresent(it -> eraser.beforeDroppingLog(it::prepareFor));
     ErasureRpcs.serve(port, settings.dataTools() ? eraser : null, users);
   }
 
@@ -447,6 +449,10 @@ public final class Operations {
     return Optional.ofNullable(backups);
   }
 
+  private Optional<ArchiveThread> archiver() {
+    return backups().flatMap(ScheduledBackups::archiver);
+  }
+
   /// Closes this service before the node, and before the services that were opened earlier.
   public void closeBeforeNode(AutoCloseable service) {
     beforeNode.push(service);
@@ -478,6 +484,7 @@ public final class Operations {
   }
 
   private void stopNode(Node node, boolean snapshotFirst, boolean mayWait) {
+    archiver().ifPresent(ArchiveThread::announceStop);
     closeAll(whileServing);
     boolean graceful = !node.condition().isEnding();
     node.announceStop();
@@ -488,6 +495,9 @@ public final class Operations {
       ports.drain();
     }
     closeAll(beforeNode);
+    if (mayWait) {
+      archiver().ifPresent(ArchiveThread::stop);
+    }
     node.close();
   }
 

@@ -161,6 +161,7 @@ final class EverySettingTest {
     return key.matches("(storage|raft\\.watch|limits)\\..*")
         ? !key.equals("limits.max_request_size")
         : Set.of(
+                "backup.continuous",
                 "cluster.serve_clients",
                 "raft.read_consistency.allow_client_override",
                 "security.administrator_file")
@@ -425,6 +426,8 @@ final class EverySettingTest {
         eventually("backup.directory", path("backups"), _ -> !backups().isEmpty()),
         eventually(
             "backup.interval", "1s", n -> metrics(n).contains("interval_seconds{node=\"7\"} 1.0")),
+        eventually(
+            "backup.continuous", "true", n -> page(n, "/ui/members").contains("archived up to")),
         new Live("backup.retain", "1", _ -> awaitRotation()));
   }
 

@@ -106,6 +106,8 @@ final class MetricsReferenceTest {
         .filteredOn(name -> name.startsWith("dengine."))
         .containsExactly(
             "dengine.backup.age",
+            "dengine.backup.archive.age",
+            "dengine.backup.archive.failures",
             "dengine.backup.failures",
             "dengine.backup.interval",
             "dengine.client.requests",

@@ -163,6 +163,7 @@ class SettingPropertiesTest {
       case "cluster.join" ->
           needed.addAll(List.of("address=" + TestPorts.address(), "cluster.join-timeout=200ms"));
       case "cluster.serve_clients", "security.audit_file" -> needed.add("address=127.0.0.1:0");
+      case "backup.continuous" -> needed.add("backup.directory=" + files.resolve("backups"));
       default -> {}
     }
     if (key.startsWith("security.tls.")) {
@@ -362,6 +363,7 @@ class SettingPropertiesTest {
     "cluster.member.pattern=a, Property dengine.embedded.cluster.member.pattern with, no such",
     "clutser.zone=a, dengine.embedded.clutser.zone, unbound",
     "backup.retain=0, Property dengine.embedded.backup.retain with, from 1 to 10000",
+    "backup.continuous=true, Property dengine.embedded.backup.continuous with, backup.directory",
     "priority=101, Property dengine.embedded.priority with, from 0 to 100",
     "cluster.join=127.0.0.1:1, Property dengine.embedded.cluster.join with, address is missing",
     "cluster.serve-clients=true, Property dengine.embedded.cluster.serve-clients with, own port",
@@ -466,6 +468,7 @@ class SettingPropertiesTest {
             "cluster.serve-clients=true",
             "monitoring.http-address=" + TestPorts.address(),
             "backup.directory=" + production,
+            "backup.continuous=true",
             "security.audit-file=" + production.resolve("audit.log"),
             "security.tls.certificate=" + production.resolve("node.crt"),
             "limits.max-txn-ops=17"),

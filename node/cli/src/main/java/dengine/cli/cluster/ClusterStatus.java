@@ -13,6 +13,7 @@ import dengine.engine.spi.Placement;
 import dengine.grpc.admin.BackupSummary;
 import dengine.grpc.admin.ReplicaSummary;
 import dengine.grpc.peer.MachineKind;
+import dengine.proto.v1.ArchiveStatus;
 import dengine.proto.v1.ServiceStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -236,10 +237,13 @@ record ClusterStatus(
         .orElse(List.of());
   }
 
-  /// The last backup of each node that has a schedule.
+  /// The last backup and the archive of each node that has a schedule.
   List<String> backupLines() {
     return reachable()
-        .flatMap(node -> backup(node).map(it -> "Node " + node.id() + ": " + it.last()).stream())
+        .flatMap(
+            node ->
+                backup(node).map(BackupSummary::lines).orElse(List.of()).stream()
+                    .map(line -> "Node " + node.id() + ": " + line))
         .toList();
   }
 
@@ -252,7 +256,16 @@ record ClusterStatus(
         "interval_ms", backup.interval().toMillis(),
         "last_file", backup.lastFile().orElse(null),
         "age_ms", backup.lastFile().map(_ -> backup.age().toMillis()).orElse(null),
-        "problem", backup.problem().orElse(null));
+        "problem", backup.problem().orElse(null),
+        "archive", backup.archive().map(ClusterStatus::archiveJson).orElse(null));
+  }
+
+  private static Map<String, @Nullable Object> archiveJson(ArchiveStatus archive) {
+    return Json.object(
+        "directory", archive.getDirectory(),
+        "continues_backup", archive.getContinuesBackup(),
+        "age_ms", archive.getAgeMs(),
+        "failure", archive.getFailure().isEmpty() ? null : archive.getFailure());
   }
 
   /// What operators should change, with the node that says so.

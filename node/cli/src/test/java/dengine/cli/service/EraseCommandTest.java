@@ -2,6 +2,7 @@ package dengine.cli.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
 import dengine.api.QuotaExceededException;
@@ -18,12 +19,17 @@ import dengine.fixtures.Secret;
 import dengine.fixtures.TestPorts;
 import dengine.machine.Service;
 import dengine.machine.Table;
+import dengine.operations.archive.Archive;
+import dengine.operations.archive.ArchiveFile;
+import dengine.operations.archive.Series;
 import dengine.operations.erase.SetAsideCopies;
 import dengine.server.config.ServerConfig;
+import dengine.storage.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -280,6 +286,43 @@ final class EraseCommandTest {
       assertThatThrownBy(() -> first.subscribe(1, _ -> {}).ended().get(1, TimeUnit.MINUTES))
           .hasMessageContaining("no longer in the feed");
     }
+  }
+
+  @Test
+  @Tag("medium")
+  void anArchiveIsReportedAsACopyAndGetsNoGap() throws IOException {
+    Path backups = directory.resolve("backups");
+    Archive archive;
+    long last = 0;
+    try (var nodes =
+        new ShopNodes(
+            directory,
+            1,
+            site,
+            TOOLS,
+            "true",
+            "backup.directory",
+            backups.toString(),
+            "backup.continuous",
+            "true")) {
+      EmbeddedEngine engine = nodes.engines.get(1);
+      archive =
+          Archive.in(Disk.system(), backups, "node1-%016x".formatted(engine.node().incarnation()));
+      await().atMost(ShopNodes.LONG).until(() -> !archive.files().isEmpty());
+
+      for (int i = 0; i < 3; i++) {
+        assertThat(nodes.run("erase", "--accept-data-loss")).isEqualTo(ExitCode.NEGATIVE);
+        assertThat(nodes.shell.out).containsPattern("copy +the archive .*log-node1-");
+        last = engine.client().withDeadline(ShopNodes.LONG).put("k", "v");
+      }
+    }
+
+    Set<Series> series = new HashSet<>();
+    for (ArchiveFile file : archive.files()) {
+      series.add(archive.read(file).series());
+    }
+    assertThat(series).hasSize(1);
+    assertThat(archive.files().getLast().lastIndex()).isGreaterThanOrEqualTo(last);
   }
 
   @Test

@@ -102,6 +102,11 @@ public final class LogArchiver {
     return status;
   }
 
+  /// The last entry that the log need not keep; 0 while no file is open. Only between rounds.
+  public long copiedIndex() {
+    return file == null ? 0 : file.last().index();
+  }
+
   /// Follows the log closely until a task has ended that compacts all of it. Any thread.
   public void hurryUntil(CompletableFuture<?> end) {
     hurriesUntil = end;

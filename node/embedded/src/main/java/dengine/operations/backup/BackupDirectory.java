@@ -3,6 +3,7 @@ package dengine.operations.backup;
 import dengine.api.log.SafeLogger;
 import dengine.engine.file.PortableFiles;
 import dengine.engine.spi.StorageException;
+import dengine.operations.archive.Archive;
 import dengine.storage.Disk;
 import dengine.storage.SnapshotFile;
 import java.io.File;
@@ -16,6 +17,8 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -24,7 +27,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /// One node's backups in a directory that other nodes and applications may also use. Only files
-/// named `dengine-TIME-OWNER.snap` are ever deleted.
+/// named `dengine-TIME-OWNER.snap` or `dengine-TIME-OWNER-gap.snap` are ever deleted.
 ///
 /// @param owner identifies the node in file names
 /// @param freeBytes returns the free space of a directory
@@ -48,7 +51,7 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
   }
 
   /// Some network file systems report no size at all.
-  private static long usableBytes(Path directory) {
+  static long usableBytes(Path directory) {
     File file = directory.toFile();
     return file.getTotalSpace() == 0 ? Long.MAX_VALUE : file.getUsableSpace();
   }
@@ -58,10 +61,10 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
   BackupDirectory forCluster(long clusterId) throws IOException {
     var labeled =
         new BackupDirectory(path, owner + "-cluster-" + Long.toHexString(clusterId), freeBytes);
-    if (Files.notExists(path) || !newestFirst().isEmpty()) {
+    if (Files.notExists(path) || hasBackups()) {
       return this;
     }
-    if (!labeled.newestFirst().isEmpty()) {
+    if (labeled.hasBackups()) {
       return labeled;
     }
     try (DirectoryStream<Path> files = Files.newDirectoryStream(path, PREFIX + "*Z-node*.snap")) {
@@ -74,6 +77,15 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
     return this;
   }
 
+  private boolean hasBackups() throws IOException {
+    return !newestFirst().isEmpty() || !afterGaps().newestFirst().isEmpty();
+  }
+
+  /// The extra backups that the node has taken after gaps in its archive.
+  BackupDirectory afterGaps() {
+    return new BackupDirectory(path, owner + "-gap", freeBytes);
+  }
+
   private static boolean mayBeForeign(Path file, long clusterId) {
     try (SnapshotFile snapshot = SnapshotFile.open(Disk.system(), file)) {
       return snapshot.clusterId() != clusterId;
@@ -84,6 +96,14 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
 
   Path file(Instant time) {
     return path.resolve(PREFIX + TIME.format(time) + suffix());
+  }
+
+  SavedBackup read(Instant time) {
+    return SavedBackup.read(file(time), time);
+  }
+
+  private Path part() {
+    return path.resolve("." + PREFIX + owner + ".part");
   }
 
   private String suffix() {
@@ -105,15 +125,21 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
     }
   }
 
+  /// The free space without which a backup of this size does not start.
+  static long requiredBytes(long bytes) {
+    return 2 * bytes + RESERVED_BYTES;
+  }
+
   /// Writes a backup, which gets its final name only when it is durable and verified.
   ///
   /// @param bytes its expected size
-  void add(Instant time, long bytes, Content content) throws IOException {
+  SavedBackup add(Instant time, long bytes, Content content) throws IOException {
     PortableFiles.createDirectory(path);
-    Path part = path.resolve("." + PREFIX + owner + ".part");
+    Path part = part();
     Files.deleteIfExists(part); // left by a crash
+    Files.deleteIfExists(afterGaps().part());
     long free = freeBytes.applyAsLong(path);
-    long needed = 2 * bytes + RESERVED_BYTES;
+    long needed = requiredBytes(bytes);
     if (free < needed) {
       throw new IOException(
           "%s MiB are free, but a backup requires %s MiB; free up space or change backup.directory"
@@ -125,8 +151,11 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
         channel.force(true);
       }
       verify(part);
+      // Once it has its name, an operator may move it away.
+      SavedBackup saved = SavedBackup.read(part, time).renamedTo(file(time));
       PortableFiles.rename(part, file(time));
       PortableFiles.syncDirectory(path);
+      return saved;
     } finally {
       Files.deleteIfExists(part);
     }
@@ -139,12 +168,50 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
   void retain(int count, Instant latest) throws IOException {
     List<Path> others =
         newestFirst().stream()
-            .sorted(Comparator.comparing(latest::isBefore))
+            .sorted(byAge(latest))
             .map(this::file)
             .filter(one -> !one.equals(file(latest)))
             .toList();
     for (int i = count - 1; i < others.size(); i++) {
       Files.deleteIfExists(others.get(i));
+    }
+  }
+
+  /// Keeps at most `count` backups after gaps, and none that is older than all scheduled ones.
+  ///
+  /// @param latest the backup just taken, of either kind
+  void retainAfterGaps(int count, Instant latest) throws IOException {
+    Comparator<Instant> byAge = byAge(latest);
+    Optional<Instant> oldest = newestFirst().stream().max(byAge);
+    List<Instant> extra = afterGaps().newestFirst().stream().sorted(byAge).toList();
+    for (int i = 0; i < extra.size(); i++) {
+      if (i >= count || (oldest.isPresent() && byAge.compare(extra.get(i), oldest.get()) > 0)) {
+        Files.deleteIfExists(afterGaps().file(extra.get(i)));
+      }
+    }
+  }
+
+  private static Comparator<Instant> byAge(Instant latest) {
+    return Comparator.comparing(latest::isBefore).thenComparing(Comparator.reverseOrder());
+  }
+
+  /// Deletes the files of an archive that none of the backups needs.
+  ///
+  /// @param isLive whether the node is still archiving
+  /// @throws StorageException if a backup is unreadable, in which case nothing is deleted
+  void trim(Archive archive, boolean isLive) throws IOException {
+    if (archive.files().isEmpty()) {
+      return;
+    }
+    List<SavedBackup> kept = new ArrayList<>();
+    for (BackupDirectory kind : List.of(this, afterGaps())) {
+      kind.newestFirst().forEach(time -> kept.add(kind.read(time)));
+    }
+    if (!kept.isEmpty()) {
+      archive.trim(
+          Collections.min(kept.stream().map(SavedBackup::index).toList()),
+          Collections.min(kept.stream().map(SavedBackup::begun).toList()),
+          isLive);
     }
   }
 

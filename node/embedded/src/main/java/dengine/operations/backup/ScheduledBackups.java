@@ -5,6 +5,8 @@ import dengine.api.log.SafeLogger;
 import dengine.engine.Node;
 import dengine.engine.NodeException;
 import dengine.engine.ReplicaStatus;
+import dengine.operations.archive.Archive;
+import dengine.proto.v1.ArchiveStatus;
 import dengine.proto.v1.BackupStatus;
 import dengine.proto.v1.StatusResponse;
 import dengine.server.config.ServerConfig;
@@ -22,7 +24,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Backs up this node's state every `backup.interval`, whether or not it is the leader. A failure
-/// is logged, counted and retried, and never stops the node.
+/// is logged, counted and retried, and never stops the node. With `backup.continuous`, it also
+/// starts the [ArchiveThread], and takes an extra backup after a gap in the archive.
 ///
 /// The thread `dengine-backup` does all the work; any thread may read the metrics and the status.
 public final class ScheduledBackups implements AutoCloseable {
@@ -32,18 +35,23 @@ public final class ScheduledBackups implements AutoCloseable {
   private static final Duration DIRECTORY_POLL = Duration.ofSeconds(10);
   private static final Duration QUORUM_POLL = Duration.ofMillis(200);
 
-  /// A hung network mount must not keep the node from stopping.
-  private static final Duration MAX_CLOSE_WAIT = Duration.ofSeconds(5);
+  private enum Occasion {
+    SCHEDULE,
+    /// Such a backup neither resets the schedule nor rotates out a scheduled backup.
+    GAP
+  }
 
   private final Node node;
   private final Admin admin;
   private final ServerConfig config;
   private final long bytesPerSecond;
   private final Duration interval;
-  private final Optional<Thread> thread;
+  private final Optional<DiskThread> thread;
+  private final BackupOptions options;
+  private final Optional<ContinuousBackup> continuous;
   private final AtomicLong failures = new AtomicLong();
 
-  /// When the last good backup began, on the monotonic clock.
+  /// When the last good scheduled backup began, on the monotonic clock.
   private volatile long lastGoodNanos = System.nanoTime();
 
   private volatile String lastFile = "";
@@ -55,13 +63,24 @@ public final class ScheduledBackups implements AutoCloseable {
 
   /// Does nothing until [#start] is called.
   public ScheduledBackups(Node node, Admin admin, ServerConfig config, long bytesPerSecond) {
+    this(node, admin, config, bytesPerSecond, BackupOptions.DEFAULT);
+  }
+
+  ScheduledBackups(
+      Node node, Admin admin, ServerConfig config, long bytesPerSecond, BackupOptions options) {
+    this.options = options;
     this.bytesPerSecond = bytesPerSecond;
     this.node = node;
     this.admin = admin;
     this.config = config;
     this.interval = config.backupDirectory().isPresent() ? config.backupInterval() : Duration.ZERO;
-    Thread.Builder builder = Thread.ofPlatform().daemon().name("dengine-backup");
-    this.thread = config.backupDirectory().map(path -> builder.unstarted(() -> run(path)));
+    this.thread =
+        config.backupDirectory().map(path -> new DiskThread("dengine-backup", () -> run(path)));
+    this.continuous =
+        config
+            .backupDirectory()
+            .filter(unused -> config.backupContinuous())
+            .map(path -> new ContinuousBackup(node, archiveIn(path), options));
   }
 
   /// The time between two backups; zero if they are off.
@@ -76,19 +95,30 @@ public final class ScheduledBackups implements AutoCloseable {
 
   /// Starts the schedule if `backup.directory` is set.
   public void start() {
-    thread.ifPresent(Thread::start);
+    archiver().ifPresent(ArchiveThread::start);
+    thread.ifPresent(DiskThread::start);
+  }
+
+  /// Empty without `backup.continuous`. It outlives [#close], to archive the node's last writes.
+  public Optional<ArchiveThread> archiver() {
+    return continuous.map(ContinuousBackup::thread);
+  }
+
+  /// Empty without `backup.continuous`.
+  public Optional<ArchiveStatus> archiveStatus() {
+    return continuous.map(ContinuousBackup::status);
   }
 
   /// The part of the node's status that describes its backups.
   public StatusResponse status() {
-    return StatusResponse.newBuilder()
-        .setBackup(
-            BackupStatus.newBuilder()
-                .setIntervalMs(interval.toMillis())
-                .setLastFile(lastFile)
-                .setAgeMs(age().toMillis())
-                .setFailure(failure))
-        .build();
+    BackupStatus.Builder backup =
+        BackupStatus.newBuilder()
+            .setIntervalMs(interval.toMillis())
+            .setLastFile(lastFile)
+            .setAgeMs(age().toMillis())
+            .setFailure(failure);
+    archiveStatus().ifPresent(backup::setArchive);
+    return StatusResponse.newBuilder().setBackup(backup).build();
   }
 
   /// The age of the last good backup, or the uptime if there is none.
@@ -101,11 +131,18 @@ public final class ScheduledBackups implements AutoCloseable {
     if (remote.isPresent()) {
       throw new IOException("backup.directory: " + remote.get());
     }
-    // Ids alone do not identify the owner: an empty cluster that is started by mistake has the same
-    // ones, and would rotate out the backups of the lost data.
-    String owner = "node%s-%016x".formatted(node.id(), node.incarnation());
-    return new BackupDirectory(path.toAbsolutePath(), owner)
+    return new BackupDirectory(path.toAbsolutePath(), owner(), options.freeBytes())
         .forCluster(node.identity().clusterId());
+  }
+
+  /// Ids alone do not identify the owner: an empty cluster that is started by mistake has the same
+  /// ones, and would rotate out the backups of the lost data.
+  private String owner() {
+    return "node%s-%016x".formatted(node.id(), node.incarnation());
+  }
+
+  private Archive archiveIn(Path path) {
+    return Archive.in(options.archiveDisk(), path.toAbsolutePath(), owner());
   }
 
   private void run(Path path) {
@@ -115,7 +152,7 @@ public final class ScheduledBackups implements AutoCloseable {
       }
       Duration retry = FIRST_RETRY;
       while (isRunning()) {
-        if (attempt(path)) {
+        if (attempt(path, Occasion.SCHEDULE)) {
           retry = FIRST_RETRY;
           // Some mounts look unwritable but accept writes. Polling them would cause a backup every
           // few seconds, and rotate out all older ones.
@@ -133,12 +170,25 @@ public final class ScheduledBackups implements AutoCloseable {
   /// Returns early if the directory is gone or unwritable, which would otherwise go unnoticed for a
   /// whole interval. A missing file does not count, because operators move backups elsewhere.
   private void awaitNext(Path path, boolean poll) throws InterruptedException {
-    while (age().compareTo(interval) < 0) {
+    while (isRunning() && age().compareTo(interval) < 0) {
       Duration left = interval.minus(age());
-      Thread.sleep(left.compareTo(DIRECTORY_POLL) < 0 ? left : DIRECTORY_POLL);
+      pause(path, left.compareTo(DIRECTORY_POLL) < 0 ? left : DIRECTORY_POLL);
       if (poll && !looksUsable(path)) {
         return;
       }
+    }
+  }
+
+  /// Sleeps, except to take the backups that the archive needs.
+  private void pause(Path path, Duration time) throws InterruptedException {
+    long end = System.nanoTime() + time.toNanos();
+    long step = (continuous.isPresent() ? options.archiving().mark() : time).toNanos();
+    while (isRunning() && end - System.nanoTime() > 0) {
+      if (continuous.isPresent() && continuous.get().needsBackup()) {
+        var unused = attempt(path, Occasion.GAP);
+        continuous.get().gapBackupEnded();
+      }
+      Thread.sleep(Duration.ofNanos(Math.min(step, end - System.nanoTime())));
     }
   }
 
@@ -154,6 +204,9 @@ public final class ScheduledBackups implements AutoCloseable {
       if (newest.isPresent()) {
         lastGoodNanos = System.nanoTime() - Duration.between(newest.get(), Instant.now()).toNanos();
         lastFile = directory.file(newest.get()).toString();
+        if (continuous.isPresent()) {
+          continuous.get().resume(directory, newest.get());
+        }
         return true;
       }
     } catch (IOException | RuntimeException e) {
@@ -162,18 +215,22 @@ public final class ScheduledBackups implements AutoCloseable {
     return false;
   }
 
-  private boolean attempt(Path path) throws InterruptedException {
+  private boolean attempt(Path path, Occasion occasion) throws InterruptedException {
     BackupDirectory directory;
     Instant time;
     try {
       directory = open(path);
-      time = backUp(directory);
+      time = backUp(occasion == Occasion.GAP ? directory.afterGaps() : directory, occasion);
     } catch (IOException | ExecutionException | RuntimeException e) {
       failed("backup-failed", "the backup failed", path, e);
       return false;
     }
     try {
-      directory.retain(config.backupRetain(), time);
+      if (occasion == Occasion.SCHEDULE) {
+        directory.retain(config.backupRetain(), time);
+      }
+      directory.retainAfterGaps(config.backupRetain(), time);
+      directory.trim(archiveIn(path), continuous.isPresent());
       failure = "";
     } catch (IOException | RuntimeException e) {
       failed("backup-cleanup-failed", "old backups could not be deleted", path, e);
@@ -181,34 +238,39 @@ public final class ScheduledBackups implements AutoCloseable {
     return true;
   }
 
-  private Instant backUp(BackupDirectory directory)
+  private Instant backUp(BackupDirectory directory, Occasion occasion)
       throws IOException, ExecutionException, InterruptedException {
     catchUp();
+    archiver().ifPresent(ArchiveThread::awaitSeries);
     int repairs = repairs();
     long start = System.nanoTime();
     Instant time = Instant.now();
     long snapshotBytes = node.throttledSnapshot().get().bytes();
     // RocksDB's snapshot is compressed, and the backup is not.
     long bytes = Math.max(snapshotBytes, node.capacity().usedBytes());
-    directory.add(
-        time,
-        bytes,
-        file -> {
-          var unused = admin.saveSnapshot(new PacedFileStream(file, bytesPerSecond));
-          // Checked last, because divergence is detected with a delay.
-          requireTrusted(node.replicas(), node.id());
-          if (repairs() != repairs) {
-            throw new IOException("this node's state was repaired during the backup");
-          }
-        });
-    lastGoodNanos = start;
-    lastFile = directory.file(time).toString();
+    SavedBackup saved =
+        directory.add(
+            time,
+            bytes,
+            file -> {
+              var unused = admin.saveSnapshot(new PacedFileStream(file, bytesPerSecond));
+              // Checked last, because divergence is detected with a delay.
+              requireTrusted(node.replicas(), node.id());
+              if (repairs() != repairs) {
+                throw new IOException("this node's state was repaired during the backup");
+              }
+            });
+    continuous.ifPresent(it -> it.saved(saved, start));
+    if (occasion == Occasion.SCHEDULE) {
+      lastGoodNanos = start;
+      lastFile = directory.file(time).toString();
+    }
     LOG.log(
         Level.INFO,
         "event=backup-saved node={0} file=\"{1}\" millis={2}",
         String.valueOf(node.id()),
         directory.file(time),
-        String.valueOf(age().toMillis()));
+        String.valueOf(Duration.ofNanos(System.nanoTime() - start).toMillis()));
     return time;
   }
 
@@ -275,13 +337,7 @@ public final class ScheduledBackups implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    if (thread.isPresent()) {
-      thread.get().interrupt();
-      try {
-        thread.get().join(MAX_CLOSE_WAIT.toMillis());
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    thread.ifPresent(DiskThread::interrupt);
+    thread.ifPresent(it -> it.awaitEnd(options.maxWait()));
   }
 }

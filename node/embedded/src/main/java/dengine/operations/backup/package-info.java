@@ -1,4 +1,4 @@
-/// Scheduled backups.
+/// Scheduled and continuous backups.
 @ApiStatus.Internal
 @NullMarked
 package dengine.operations.backup;

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -37,6 +38,7 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
   private final Supplier<List<ServiceInfo>> services;
   private final Supplier<List<String>> copies;
   private final Optional<Path> dataDirectory;
+  private volatile Consumer<CompletableFuture<?>> beforeDroppingLog = unused -> {};
 
   /// @param store empty for a replica
   /// @param purgeTables drops old results and consumed events, and says what it had to keep
@@ -56,6 +58,12 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
     this.services = services;
     this.copies = copies;
     this.dataDirectory = dataDirectory;
+  }
+
+  /// Sets a task that runs once the entries to be dropped are known. It may block briefly, and gets
+  /// a future that completes when the erasure ends.
+  public void beforeDroppingLog(Consumer<CompletableFuture<?>> task) {
+    beforeDroppingLog = task;
   }
 
   @Override
@@ -137,11 +145,18 @@ public final class NodeEraser implements ErasureRpcs.Eraser {
   @Override
   public CompletableFuture<EraseFilesResponse> eraseFiles(long index, Duration patience) {
     logStart("erase-files");
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
     Supplier<CompletableFuture<ErasedState>> eraseState =
         () ->
-            CompletableFuture.supplyAsync(() -> eraseStore(index, patience), node::executeCallback);
+            CompletableFuture.supplyAsync(
+                () -> {
+                  beforeDroppingLog.accept(ended);
+                  return eraseStore(index, patience);
+                },
+                node::executeCallback);
     return node.services()
         .erase(index, patience, eraseState)
+        .whenComplete((remaining, failure) -> ended.complete(true))
         .thenApplyAsync(remaining -> report(index, remaining), node::executeCallback);
   }
 

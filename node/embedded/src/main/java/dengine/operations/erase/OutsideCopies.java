@@ -9,7 +9,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Finds what a node writes outside of its storage. Erasing only reports these files, because a
@@ -20,7 +19,7 @@ public final class OutsideCopies {
   /// One sentence for each place that may hold deleted data.
   public static List<String> of(ServerConfig settings) {
     List<String> copies = new ArrayList<>();
-    settings.backupDirectory().flatMap(OutsideCopies::backups).ifPresent(copies::add);
+    settings.backupDirectory().map(OutsideCopies::backups).ifPresent(copies::addAll);
     if (AuditLog.isOn()) {
       String where = settings.auditFile().map(Path::toString).orElse("of the logger dengine.audit");
       copies.add("the audit log " + where + " may name deleted keys, but has no values");
@@ -28,23 +27,35 @@ public final class OutsideCopies {
     return copies;
   }
 
-  private static Optional<String> backups(Path directory) {
+  private static List<String> backups(Path directory) {
+    List<String> copies = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {
+      List<String> all = files.map(file -> String.valueOf(file.getFileName())).sorted().toList();
       List<String> names =
-          files
-              .map(file -> String.valueOf(file.getFileName()))
-              .filter(name -> name.endsWith(".snap") || name.endsWith(".part"))
-              .sorted()
-              .toList();
-      return names.isEmpty()
-          ? Optional.empty()
-          : Optional.of(
-              "the backups in %s may hold deleted data (%d, up to %s)"
-                  .formatted(directory, names.size(), names.getLast()));
+          all.stream().filter(name -> name.endsWith(".snap") || name.endsWith(".part")).toList();
+      if (!names.isEmpty()) {
+        copies.add(
+            "the backups in %s may hold deleted data (%d, up to %s)"
+                .formatted(directory, names.size(), names.getLast()));
+      }
+      all.stream()
+          .filter(name -> name.startsWith("log-node"))
+          .map(directory::resolve)
+          .filter(OutsideCopies::mayHaveFiles)
+          .forEach(archive -> copies.add("the archive " + archive + " may hold deleted data"));
+      return copies;
     } catch (NoSuchFileException none) {
-      return Optional.empty();
+      return List.of();
     } catch (IOException | UncheckedIOException e) {
-      return Optional.of("the backups in " + directory + " cannot be listed: " + e);
+      return List.of("the backups in " + directory + " cannot be listed: " + e);
+    }
+  }
+
+  private static boolean mayHaveFiles(Path archive) {
+    try (Stream<Path> files = Files.list(archive)) {
+      return files.findAny().isPresent();
+    } catch (IOException | UncheckedIOException unreadable) {
+      return true; // it may be another user's
     }
   }
 }

@@ -233,6 +233,11 @@ public record ServerConfig(
     return value(Settings.BACKUP_RETAIN).orElseThrow();
   }
 
+  /// The setting `backup.continuous`.
+  public boolean backupContinuous() {
+    return value(Settings.BACKUP_CONTINUOUS).orElseThrow();
+  }
+
   /// Reads a setting from [#effective], because a released record cannot gain components.
   private <T> Optional<T> value(Setting<T> setting) {
     return effective.stream()

@@ -6,6 +6,7 @@ import dengine.kv.Limits;
 import dengine.kv.VersionHistory;
 import dengine.kv.watch.WatchLimits;
 import dengine.raft.RaftOptions;
+import dengine.server.config.check.PathMistakes;
 import dengine.tls.NodeTls;
 import dengine.tls.TlsFiles;
 import dengine.tls.TlsMode;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -172,6 +174,7 @@ public final class ServerConfigBuilder {
     int self = values.get(Settings.NODE_ID);
     checkHttp(values);
     checkTls(values);
+    checkArchive(values);
     checkJoin(values, members, self);
     if (members.stream().noneMatch(member -> member.id() == self)) {
       values.rejectCombination(Settings.NODE_ID, notAMember(values, members, self));
@@ -214,6 +217,21 @@ public final class ServerConfigBuilder {
         + self
         + "=host:port there, on "
         + (values.optional(Settings.JOIN).isPresent() ? "this node only" : "every node");
+  }
+
+  private static void checkArchive(ResolvedSettings values) {
+    if (!values.get(Settings.BACKUP_CONTINUOUS)) {
+      return;
+    }
+    Optional<Path> directory = values.optional(Settings.BACKUP_DIRECTORY);
+    if (directory.isEmpty()) {
+      values.rejectCombination(
+          Settings.BACKUP_CONTINUOUS,
+          "needs backup.directory, which holds the archive and the backups that it continues");
+    }
+    directory
+        .flatMap(PathMistakes::remote)
+        .ifPresent(mistake -> values.rejectCombination(Settings.BACKUP_DIRECTORY, mistake));
   }
 
   private static void checkHttp(ResolvedSettings values) {

@@ -505,6 +505,12 @@ final class Settings {
   static final Setting<Integer> BACKUP_RETAIN =
       setting(
           "backup.retain", wholeNumber(1, 10_000), 24, "the number of scheduled backups to keep");
+  static final Setting<Boolean> BACKUP_CONTINUOUS =
+      flag(
+          "backup.continuous",
+          false,
+          "whether to archive all committed writes beside the backups,"
+              + " so that any moment can be restored");
 
   static final Setting<Path> ADMINISTRATOR_FILE =
       optional(

@@ -93,6 +93,16 @@ final class SettingWarningsTest {
     assertThat(config.warnings()).hasSize(2).allMatch(line -> line.contains("has no effect"));
   }
 
+  @Test
+  void aContinuousBackupWithoutAUsableDirectoryIsAnError() {
+    var config = ServerConfig.builder().set("backup.continuous", "true");
+
+    assertThatThrownBy(config::build).hasMessageContaining("needs backup.directory");
+    assertThatThrownBy(config.set("backup.directory", "s3://b/x")::build)
+        .hasMessageContaining("URLs");
+    assertThat(with("backup.continuous", "true").warnings()).isEmpty();
+  }
+
   private static ServerConfig with(String key, String value) {
     return ServerConfig.builder().set("backup.directory", "/backups").set(key, value).build();
   }

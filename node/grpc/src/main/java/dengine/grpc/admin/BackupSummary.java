@@ -1,9 +1,12 @@
 package dengine.grpc.admin;
 
+import dengine.proto.v1.ArchiveStatus;
 import dengine.proto.v1.BackupStatus;
 import dengine.proto.v1.StatusResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Describes a server's scheduled backups, in the same words for `status`, `doctor` and the
 /// console.
@@ -12,11 +15,19 @@ import java.util.Optional;
 /// @param lastFile the last good backup
 /// @param age of that backup, or the uptime if there is none
 /// @param failure why the latest attempt failed
+/// @param archive empty without `backup.continuous`
 public record BackupSummary(
-    Duration interval, Optional<String> lastFile, Duration age, Optional<String> failure) {
+    Duration interval,
+    Optional<String> lastFile,
+    Duration age,
+    Optional<String> failure,
+    Optional<ArchiveStatus> archive) {
 
   /// A backup on a hung mount never fails, so one that takes longer than this is reported too.
   private static final Duration MAX_DELAY = Duration.ofMinutes(30);
+
+  /// Longer than a node waits between two backups after gaps.
+  private static final Duration MAX_ARCHIVE_AGE = Duration.ofMinutes(2);
 
   /// Empty if the node does not report its backups.
   public static Optional<BackupSummary> of(StatusResponse status) {
@@ -29,7 +40,8 @@ public record BackupSummary(
             Duration.ofMillis(backup.getIntervalMs()),
             Optional.of(backup.getLastFile()).filter(file -> !file.isEmpty()),
             Duration.ofMillis(backup.getAgeMs()),
-            Optional.of(backup.getFailure()).filter(cause -> !cause.isEmpty())));
+            Optional.of(backup.getFailure()).filter(cause -> !cause.isEmpty()),
+            Optional.of(backup.getArchive()).filter(unused -> backup.hasArchive())));
   }
 
   /// Whether the server has a backup directory.
@@ -37,8 +49,28 @@ public record BackupSummary(
     return !interval.isZero();
   }
 
-  /// The age and file of the last good backup.
+  /// The age and path of the last good backup, and those of the archive if there is one.
+  public List<String> lines() {
+    return Stream.concat(Stream.of(lastBackup()), archive.map(BackupSummary::line).stream())
+        .toList();
+  }
+
+  /// The [#lines] in one.
   public String last() {
+    return String.join("; ", lines());
+  }
+
+  private static String line(ArchiveStatus archive) {
+    return archive.getContinuesBackup()
+        ? "archived up to " + text(ageOf(archive)) + " ago: " + archive.getDirectory()
+        : "the archive does not continue a backup yet: " + archive.getDirectory();
+  }
+
+  private static Duration ageOf(ArchiveStatus archive) {
+    return Duration.ofMillis(archive.getAgeMs());
+  }
+
+  private String lastBackup() {
     return lastFile
         .map(file -> "last backup " + text(age) + " ago: " + file)
         .orElse(isScheduled() ? "no backup yet" : "not scheduled: backup.directory is not set");
@@ -46,6 +78,28 @@ public record BackupSummary(
 
   /// What needs an operator's attention.
   public Optional<String> problem() {
+    return Stream.of(backupProblem(), archive.flatMap(BackupSummary::archiveProblem))
+        .flatMap(Optional::stream)
+        .reduce((first, second) -> first + "; " + second);
+  }
+
+  private static Optional<String> archiveProblem(ArchiveStatus archive) {
+    if (!archive.getFailure().isEmpty()) {
+      return Optional.of("archiving failed: " + archive.getFailure());
+    }
+    if (ageOf(archive).compareTo(MAX_ARCHIVE_AGE) <= 0) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "the last "
+            + text(ageOf(archive))
+            + " cannot be restored"
+            + (archive.getContinuesBackup()
+                ? "; check that backup.directory responds, and that the node reaches a quorum"
+                : ", because the archive does not continue a backup yet"));
+  }
+
+  private Optional<String> backupProblem() {
     Duration delay = lastFile.isPresent() ? age.minus(interval) : age;
     if (failure.isPresent() || !isScheduled() || delay.compareTo(MAX_DELAY) <= 0) {
       return failure;

@@ -2,6 +2,7 @@ package dengine.grpc.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.proto.v1.ArchiveStatus;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -16,9 +17,36 @@ final class BackupSummaryTest {
     assertThat(problem(0, Optional.empty(), 1)).isEmpty();
   }
 
+  @Test
+  void anArchiveIsAProblemIfItFailsOrIsOld() {
+    var archive = ArchiveStatus.newBuilder().setDirectory("log").setContinuesBackup(true);
+
+    assertThat(with(archive.setAgeMs(9000)).problem()).isEmpty();
+    assertThat(with(archive).lines()).endsWith("archived up to 9 s ago: log");
+    assertThat(with(archive.setAgeMs(180_000)).problem().orElseThrow())
+        .contains("the last 3 min cannot be restored", "responds");
+    assertThat(with(archive.setContinuesBackup(false)).problem().orElseThrow())
+        .contains("does not continue a backup");
+    assertThat(with(archive.setAgeMs(0).setFailure("full")).problem())
+        .contains("archiving failed: full");
+  }
+
+  private static BackupSummary with(ArchiveStatus.Builder archive) {
+    return new BackupSummary(
+        Duration.ofHours(1),
+        Optional.of("a.snap"),
+        Duration.ZERO,
+        Optional.empty(),
+        Optional.of(archive.build()));
+  }
+
   private static String problem(int intervalHours, Optional<String> file, int ageHours) {
     return new BackupSummary(
-            Duration.ofHours(intervalHours), file, Duration.ofHours(ageHours), Optional.empty())
+            Duration.ofHours(intervalHours),
+            file,
+            Duration.ofHours(ageHours),
+            Optional.empty(),
+            Optional.empty())
         .problem()
         .orElse("");
   }

@@ -1,0 +1,178 @@
+package dengine.operations.backup;
+
+import dengine.api.log.SafeLogger;
+import dengine.engine.Node;
+import dengine.operations.archive.Archive;
+import dengine.operations.archive.ArchiveFile;
+import dengine.operations.archive.LogArchiver;
+import dengine.operations.archive.Series;
+import dengine.proto.v1.ArchiveStatus;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Tracks whether the archive continues the node's newest backup, without which it is of no use.
+///
+/// The thread `dengine-backup` owns it; any thread may read the [#status].
+final class ContinuousBackup {
+  private static final System.Logger LOG = SafeLogger.of(ContinuousBackup.class.getName());
+
+  /// More than the largest file of an archive.
+  private static final long FILE_BYTES = 64L << 20;
+
+  /// @param nanos when it was begun, on the monotonic clock
+  /// @param isOwn whether this process has taken it
+  private record Base(SavedBackup backup, long nanos, boolean isOwn) {
+    boolean isContinuedBy(Series series) {
+      return backup.index() >= series.firstIndex() && (isOwn || !backup.predates(series));
+    }
+  }
+
+  private final Node node;
+  private final Archive archive;
+  private final BackupOptions options;
+  private final ArchiveThread thread;
+  private final long startNanos = System.nanoTime();
+  private volatile @Nullable Base newest;
+
+  /// Whether one of the [#neededFiles] was deleted.
+  private volatile boolean lacksFiles;
+
+  /// The files after the newest backup that the last search has found.
+  private Set<ArchiveFile> neededFiles = Set.of();
+
+  private long nextSearch = startNanos;
+  private long nextGapBackup = startNanos;
+  private long seenFailures;
+
+  ContinuousBackup(Node node, Archive archive, BackupOptions options) {
+    this.node = node;
+    this.archive = archive;
+    this.options = options;
+    this.thread = new ArchiveThread(node, archive, this::requireSpace, options);
+  }
+
+  ArchiveThread thread() {
+    return thread;
+  }
+
+  /// Only a scheduled backup lets retention shorten the archive. So the archive leaves space for
+  /// the next one, and for a backup after a gap before it.
+  private void requireSpace() throws IOException {
+    Base base = newest;
+    long bytes = Math.max(base == null ? 0 : base.backup.bytes(), node.capacity().usedBytes());
+    long needed = BackupDirectory.requiredBytes(bytes) + bytes + FILE_BYTES;
+    long free = options.freeBytes().applyAsLong(archive.path());
+    if (free < needed) {
+      throw new IOException(
+          "%s MiB are free, but %s MiB are kept for backups; free up space or lower backup.retain"
+              .formatted(free >> 20, Math.ceilDiv(needed, 1 << 20)));
+    }
+  }
+
+  /// Finds the newest backup from before a restart.
+  ///
+  /// @param scheduled the newest intact one that the schedule has taken
+  void resume(BackupDirectory directory, Instant scheduled) throws IOException {
+    Optional<Instant> afterGap = directory.afterGaps().newestVerified(Instant.now());
+    afterGap.ifPresent(time -> nextGapBackup = nanosAt(time.plus(options.gapInterval())));
+    SavedBackup backup =
+        afterGap
+            .filter(time -> !time.isBefore(scheduled))
+            .map(directory.afterGaps()::read)
+            .orElseGet(() -> directory.read(scheduled));
+    newest = new Base(backup, nanosAt(backup.begun()), false);
+  }
+
+  private static long nanosAt(Instant time) {
+    return System.nanoTime() + Duration.between(Instant.now(), time).toNanos();
+  }
+
+  /// Records a new backup, and the monotonic time at which it was begun.
+  void saved(SavedBackup backup, long nanos) {
+    newest = new Base(backup, nanos, true);
+    neededFiles = Set.of();
+    lacksFiles = false;
+  }
+
+  /// Whether an extra backup is due. While archiving fails, one would only take up space.
+  boolean needsBackup() {
+    LogArchiver.Status status = thread.status();
+    lookForDeletedFiles(status);
+    return status.series() != null
+        && status.failure().isEmpty()
+        && !continues(newest, status)
+        && System.nanoTime() - nextGapBackup >= 0;
+  }
+
+  /// Postpones the next extra backup, whether or not this one has succeeded.
+  void gapBackupEnded() {
+    nextGapBackup = System.nanoTime() + options.gapInterval().toNanos();
+  }
+
+  private void lookForDeletedFiles(LogArchiver.Status status) {
+    Base base = newest;
+    boolean hasFailed = status.failures() != seenFailures;
+    seenFailures = status.failures();
+    if (base == null) {
+      return;
+    }
+    // Operators move backups elsewhere, so a missing one counts only if the archive has failed too.
+    if (hasFailed && Files.notExists(base.backup.file())) {
+      newest = null;
+    } else if (!lacksFiles && System.nanoTime() - nextSearch >= 0) {
+      nextSearch = System.nanoTime() + options.gapInterval().toNanos();
+      searchAfter(base.backup);
+    }
+  }
+
+  /// The archiver notices only the loss of its last file.
+  private void searchAfter(SavedBackup backup) {
+    try {
+      Set<ArchiveFile> found =
+          archive.files().stream()
+              .filter(it -> it.lastIndex() >= backup.index() && it.time().isAfter(backup.begun()))
+              .collect(Collectors.toSet());
+      if (!found.containsAll(neededFiles)) {
+        lacksFiles = true;
+        LOG.log(
+            Level.WARNING,
+            "event=archive-gap node=%s detail=\"files were deleted from %s\""
+                .formatted(node.id(), archive.path()));
+      }
+      neededFiles = found;
+    } catch (IOException | UncheckedIOException e) {
+      LOG.log(Level.WARNING, "event=archive-failed node=%s cause=\"%s\"".formatted(node.id(), e));
+    }
+  }
+
+  private boolean continues(@Nullable Base base, LogArchiver.Status status) {
+    Series series = status.series();
+    return base != null && series != null && !lacksFiles && base.isContinuedBy(series);
+  }
+
+  /// Reports the age of the newest moment that can be restored, without touching the disk.
+  ArchiveStatus status() {
+    LogArchiver.Status status = thread.status();
+    Base base = newest;
+    boolean continues = continues(base, status);
+    long age = System.nanoTime() - (base == null ? startNanos : base.nanos);
+    if (continues && status.markedAt().isPresent()) {
+      age = Math.min(age, node.clock().nanoTime() - status.markedAt().getAsLong());
+    }
+    return ArchiveStatus.newBuilder()
+        .setDirectory(archive.path().toString())
+        .setContinuesBackup(continues)
+        .setAgeMs(Duration.ofNanos(age).toMillis())
+        .setFailure(status.failure())
+        .setFailures(status.failures())
+        .build();
+  }
+}

@@ -1,0 +1,311 @@
+package dengine.operations.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dengine.api.Admin;
+import dengine.embedded.EmbeddedEngine;
+import dengine.operations.archive.Archive;
+import dengine.operations.archive.ArchiveFile;
+import dengine.operations.archive.LogArchiver;
+import dengine.operations.archive.ReplayPlan;
+import dengine.operations.archive.Target;
+import dengine.proto.v1.ArchiveStatus;
+import dengine.server.config.ServerConfig;
+import dengine.server.config.ServerConfigBuilder;
+import dengine.storage.Disk;
+import dengine.storage.SnapshotFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+final class ContinuousBackupTest {
+  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Duration SHORT = Duration.ofMillis(20);
+
+  @TempDir Path root;
+  private final HangingDisk disk = new HangingDisk();
+  private volatile long freeBytes = Long.MAX_VALUE;
+  private Duration gapInterval = Duration.ofHours(1);
+  private Duration maxWait = LONG;
+  private Runnable stopSchedule = () -> {};
+  private EmbeddedEngine engine;
+  private ScheduledBackups schedule;
+
+  @AfterEach
+  void stop() {
+    disk.respond();
+    stopSchedule.run();
+    engine.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"memory", "rocksdb"})
+  void aCleanStopArchivesTheLastWriteInPrivateFiles(String store) throws IOException {
+    startNode(continuous().set("storage.state_machine", store));
+    until(() -> !backups().isEmpty());
+
+    long last = put();
+    engine.close();
+
+    assertThat(reach(backups().getFirst())).isGreaterThanOrEqualTo(last);
+    assertThat(permissions(archive().path())).isEqualTo("rwx------");
+    for (Path file : Disk.system().list(archive().path())) {
+      assertThat(permissions(file)).isEqualTo("rw-------");
+    }
+  }
+
+  @Test
+  void aRestartContinuesTheSameBackup() throws IOException {
+    start(continuous());
+    stop();
+
+    start(continuous());
+    long last = putAndArchive();
+
+    assertThat(backups()).hasSize(1);
+    assertThat(reach(backups().getFirst())).isGreaterThanOrEqualTo(last);
+  }
+
+  @Test
+  @Tag("medium")
+  void aHungDiskHoldsBackNeitherWritesNorTheLogAndItsGapGetsABackup() throws IOException {
+    start(continuous().set("backup.retain", "1"));
+    Path scheduled = backups().getFirst();
+
+    causeGap();
+
+    until(() -> backups().size() == 2 && status().getContinuesBackup());
+    long last = putAndArchive();
+    assertThat(reach(afterGap())).isGreaterThanOrEqualTo(last);
+    assertThat(reach(scheduled)).isLessThan(last);
+    assertThat(schedule.status().getBackup().getLastFile()).isEqualTo(scheduled.toString());
+  }
+
+  @Test
+  @Tag("medium")
+  void aSecondGapWaitsForItsBackupEvenAcrossARestartAndShowsInTheAge() throws IOException {
+    start(continuous());
+    causeGap();
+    until(() -> backups().size() == 2 && status().getContinuesBackup());
+
+    causeGap();
+    until(() -> !status().getContinuesBackup() && status().getAgeMs() > 1000);
+    stop();
+    startNode(node());
+    startSchedule(continuous());
+    var _ = putAndArchive();
+    until(() -> status().getAgeMs() > 2000);
+    assertThat(backups()).hasSize(2);
+    stop();
+
+    gapInterval = SHORT;
+    start(continuous());
+    assertThat(backups()).hasSize(3);
+  }
+
+  @Test
+  @Tag("medium")
+  void aHungDiskDoesNotPreventAStop() {
+    maxWait = SHORT;
+    disk.hang();
+    startNode(node());
+    startSchedule(continuous());
+    until(() -> disk.hungCalls() == 2); // the archive and the backup
+
+    stopSchedule.run();
+    engine.close();
+
+    assertThat(engine.node().terminated()).isCompleted();
+    disk.respond();
+    until(
+        () ->
+            Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(it -> it.getName().matches("dengine-(archive|backup).*")));
+  }
+
+  @Test
+  @Tag("medium")
+  void aFullDiskStopsTheArchiveWhileBackupsStillShortenIt() throws IOException {
+    start(continuous().set("backup.interval", "1s").set("backup.retain", "1"));
+    var _ = putAndArchive();
+
+    freeBytes = BackupDirectory.RESERVED_BYTES + (1 << 20);
+    until(() -> status().getFailure().contains("257 MiB are free"));
+    long missed = put();
+    until(() -> archive().files().size() == 1);
+    assertThat(archive().files().getLast().lastIndex()).isLessThan(missed);
+    assertThat(schedule.failures()).isZero();
+
+    freeBytes = Long.MAX_VALUE;
+    var _ = putAndArchive();
+    until(() -> status().getFailure().isEmpty() && status().getContinuesBackup());
+  }
+
+  @Test
+  @Tag("medium")
+  void aLostDirectoryGetsANewBackupEvenOnAnIdleNode() throws IOException {
+    start(continuous());
+
+    Files.move(directory(), root.resolve("gone"));
+
+    until(() -> !backups().isEmpty() && status().getContinuesBackup());
+    long last = putAndArchive();
+    assertThat(reach(backups().getLast())).isGreaterThanOrEqualTo(last);
+  }
+
+  @Test
+  @Tag("medium")
+  void aFileThatIsDeletedFromTheMiddleCausesABackup() throws IOException {
+    gapInterval = SHORT;
+    start(continuous());
+    long lost = putAndArchive();
+    int listings = disk.listings();
+    until(() -> disk.listings() > listings + 1);
+    var _ = putAndArchive();
+
+    ArchiveFile file =
+        archive().files().stream().filter(it -> it.lastIndex() >= lost).findFirst().orElseThrow();
+    Files.delete(archive().pathOf(file));
+
+    until(() -> backups().size() == 2);
+    long last = putAndArchive();
+    assertThat(reach(afterGap())).isGreaterThanOrEqualTo(last);
+  }
+
+  @Test
+  @Tag("medium")
+  void anArchiveThatWasTurnedOffExpiresWithItsBackups() {
+    start(continuous());
+    var _ = putAndArchive();
+    stop();
+
+    startNode(
+        continuous()
+            .set("backup.continuous", "false")
+            .set("backup.interval", "1s")
+            .set("backup.retain", "1"));
+
+    until(() -> archive().files().isEmpty());
+  }
+
+  /// Compacts the log while the archive's disk hangs.
+  private void causeGap() {
+    int before = disk.hungCalls();
+    disk.hang();
+    until(() -> disk.hungCalls() > before && status().getAgeMs() > 200);
+    long missed = put();
+    until(
+        () -> {
+          var _ = put();
+          engine.node().snapshot().join();
+          return engine.node().status().history().firstIndex() > missed + 1;
+        });
+    disk.respond();
+  }
+
+  private void start(ServerConfigBuilder config) {
+    startNode(node());
+    startSchedule(config);
+    until(() -> status().getContinuesBackup());
+  }
+
+  private void startNode(ServerConfigBuilder config) {
+    engine = EmbeddedEngine.builder(config.build()).start();
+    engine.waitReady(LONG);
+  }
+
+  private void startSchedule(ServerConfigBuilder config) {
+    var options =
+        new BackupOptions(
+            disk.behind(Disk.class, Disk.system()),
+            _ -> freeBytes,
+            new LogArchiver.Intervals(SHORT, SHORT),
+            gapInterval,
+            maxWait);
+    Admin admin = disk.behind(Admin.class, engine.admin());
+    schedule = new ScheduledBackups(engine.node(), admin, config.build(), 1L << 30, options);
+    schedule.start();
+    stopSchedule =
+        () -> {
+          schedule.close();
+          schedule.archiver().orElseThrow().stop();
+        };
+  }
+
+  private ServerConfigBuilder node() {
+    return ServerConfig.builder()
+        .set("cluster.db_root_dir", root.resolve("data").toString())
+        .set("cluster.listen_address", "127.0.0.1:0")
+        .set("raft.snapshot.retained_log_entries", "1");
+  }
+
+  private ServerConfigBuilder continuous() {
+    return node().set("backup.directory", directory().toString()).set("backup.continuous", "true");
+  }
+
+  private long put() {
+    return engine.client().withDeadline(LONG).put("k", "v");
+  }
+
+  private long putAndArchive() {
+    long revision = put();
+    until(() -> archive().files().stream().anyMatch(file -> file.lastIndex() >= revision));
+    return revision;
+  }
+
+  /// The last revision that a replay of this backup reaches.
+  private long reach(Path backup) throws IOException {
+    try (SnapshotFile file = SnapshotFile.open(Disk.system(), backup)) {
+      Instant created = Instant.ofEpochMilli(file.snapshot().createdMillis());
+      var base = new ReplayPlan.Base(file.clusterId(), file.snapshot().point(), created);
+      return ReplayPlan.of(archive(), base, new Target.Latest(), _ -> {}).revision();
+    }
+  }
+
+  private ArchiveStatus status() {
+    return schedule.status().getBackup().getArchive();
+  }
+
+  private Path directory() {
+    return root.resolve("backups");
+  }
+
+  private Archive archive() {
+    return Archive.in(
+        Disk.system(), directory(), "node1-%016x".formatted(engine.node().incarnation()));
+  }
+
+  private Path afterGap() throws IOException {
+    return backups().stream().filter(it -> it.toString().endsWith("-gap.snap")).toList().getLast();
+  }
+
+  private List<Path> backups() throws IOException {
+    return Files.notExists(directory())
+        ? List.of()
+        : Disk.system().list(directory()).stream()
+            .filter(it -> it.toString().endsWith(".snap"))
+            .toList();
+  }
+
+  private static String permissions(Path file) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().pollInterval(SHORT).atMost(LONG).until(condition);
+  }
+}
