@@ -1,6 +1,7 @@
 package dengine.operations.archive;
 
 import dengine.storage.Disk;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -52,7 +53,7 @@ public record Archive(Disk disk, Path path) {
   boolean isIncomplete(ArchiveFile file) throws IOException {
     try (Disk.File open = disk.openToRead(pathOf(file))) {
       return open.size() < file.bytes();
-    } catch (NoSuchFileException missing) {
+    } catch (NoSuchFileException | FileNotFoundException missing) {
       return true;
     }
   }
@@ -84,11 +85,18 @@ public record Archive(Disk disk, Path path) {
     List<ArchiveFile> files = files();
     for (int i = 0; i < files.size() - (isLive ? 1 : 0); i++) {
       ArchiveFile file = files.get(i);
-      // The files of an idle cluster all end at the same index. One of them has to date the backup.
-      Instant superseded = files.get(Math.min(i + 1, files.size() - 1)).time();
-      if (file.lastIndex() < index || (file.lastIndex() == index && superseded.isBefore(time))) {
+      ArchiveFile next = files.get(Math.min(i + 1, files.size() - 1));
+      if (file.lastIndex() < index || (file.lastIndex() == index && isOutdated(file, next, time))) {
         disk.delete(pathOf(file));
       }
     }
+  }
+
+  /// The files of an idle cluster all end at the backup's index, and are needed only for the marks
+  /// from its time on. After the clock was set back, their names count milliseconds and may stay in
+  /// the future for years.
+  private static boolean isOutdated(ArchiveFile file, ArchiveFile next, Instant backup) {
+    return next.time().isBefore(backup)
+        || (next.lastIndex() == file.lastIndex() && next.time().equals(file.time().plusMillis(1)));
   }
 }

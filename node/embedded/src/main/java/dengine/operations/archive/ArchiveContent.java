@@ -1,6 +1,7 @@
 package dengine.operations.archive;
 
 import dengine.raft.Entry;
+import dengine.raft.Membership;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -12,11 +13,13 @@ import java.util.List;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
-/// What one file of an archive holds. `docs/internals/disk-formats.md` describes the format.
+/// What one file of an archive holds. `docs/internals/archive.md` describes the format.
 ///
 /// @param after the entry before the first one
 /// @param marks in the order in which they were taken; none is beyond the last entry
-public record ArchiveContent(Series series, EntryId after, List<Entry> entries, List<Mark> marks) {
+/// @param identity the cluster's random identity; 0 if it had none yet
+public record ArchiveContent(
+    Series series, EntryId after, List<Entry> entries, List<Mark> marks, long identity) {
   /// "dengarch" in ASCII.
   static final long MAGIC = 0x64656e6761726368L;
 
@@ -53,10 +56,12 @@ public record ArchiveContent(Series series, EntryId after, List<Entry> entries, 
       require(format == FORMAT, "it has format " + format + ", which needs a later release");
       var series = new Series(in.readLong(), in.readLong(), Instant.ofEpochMilli(in.readLong()));
       var after = new EntryId(in.readLong(), in.readLong(), in.readLong());
+      require(after.index() >= 0, "it starts at a negative revision");
       List<Entry> entries = readEntries(in, after.index());
       List<Mark> marks = readMarks(in, after.index() + entries.size());
+      long identity = in.readLong();
       require(in.read() < 0, "it has bytes after its end"); // this also verifies the checksum
-      return new ArchiveContent(series, after, entries, marks);
+      return new ArchiveContent(series, after, entries, marks, identity);
     } catch (EOFException truncated) {
       throw new Corrupt("it ends too early", truncated);
     } catch (IOException | IllegalArgumentException malformed) {
@@ -100,6 +105,13 @@ public record ArchiveContent(Series series, EntryId after, List<Entry> entries, 
   /// The entry after which the next file starts.
   public EntryId last() {
     return entries.isEmpty() ? after : EntryId.of(entries.getLast());
+  }
+
+  /// Whether the file may be of this cluster. Unrelated clusters often have the same id, and their
+  /// first entries are alike.
+  boolean isOf(long clusterId, Membership members) {
+    return series.clusterId() == clusterId
+        && (identity == members.identity() || identity == 0 || members.identity() == 0);
   }
 
   /// Whether the file has an entry, or starts right after it.

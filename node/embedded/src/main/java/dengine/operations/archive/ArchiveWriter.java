@@ -7,6 +7,7 @@ import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.DataOutputStream;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -31,6 +32,7 @@ public final class ArchiveWriter implements Closeable {
   private EntryId last;
   private long entryBytes;
   private int fileBytes;
+  private long identity;
 
   private static final class FastGzip extends GZIPOutputStream {
     FastGzip(OutputStream target) throws IOException {
@@ -60,6 +62,15 @@ public final class ArchiveWriter implements Closeable {
 
   public EntryId last() {
     return last;
+  }
+
+  boolean isEmpty() {
+    return entryBytes == 0;
+  }
+
+  /// Sets the [identity][ArchiveContent#identity], which a new cluster gets while a file is open.
+  void setIdentity(long ofCluster) {
+    identity = ofCluster;
   }
 
   public boolean isFull() {
@@ -105,6 +116,7 @@ public final class ArchiveWriter implements Closeable {
       out.writeLong(mark.revision());
       out.writeLong(mark.time().toEpochMilli());
     }
+    out.writeLong(identity);
     out.close();
     drain();
     file.force(Disk.File.Extent.ALL);
@@ -126,7 +138,7 @@ public final class ArchiveWriter implements Closeable {
   private void deletePart() throws IOException {
     try {
       archive.disk().delete(part);
-    } catch (NoSuchFileException absent) {
+    } catch (NoSuchFileException | FileNotFoundException absent) {
       // Only a failure or a crash leaves one behind.
     }
   }

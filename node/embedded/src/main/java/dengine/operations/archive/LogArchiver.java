@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /// Copies a node's committed entries into its [Archive]. The node never waits for it, and does not
@@ -26,6 +28,11 @@ public final class LogArchiver {
   private static final System.Logger LOG = SafeLogger.of(LogArchiver.class.getName());
   private static final int READ_BYTES = 256 << 10;
   private static final long HURRIED_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  /// A busy log is read this many times for each mark. A snapshot keeps only so many entries.
+  private static final int BUSY_READS = 10;
+
+  private static final Duration LAST_READ_TIMEOUT = Duration.ofSeconds(2);
 
   /// How often the archiver works.
   ///
@@ -44,7 +51,7 @@ public final class LogArchiver {
 
   /// How the archive is doing.
   ///
-  /// @param series null until the node has caught up, and has looked at the archive
+  /// @param series that of the last file that this process has published; null before the first
   /// @param markedAt the monotonic time of the newest mark that this process has published
   /// @param failure why the last attempt has failed; empty if a file was published since
   public record Status(
@@ -63,24 +70,28 @@ public final class LogArchiver {
   /// Null after a start or a failure, until the place to continue is known.
   private @Nullable ArchiveWriter file;
 
-  /// The entry after which the archive would continue, while it is looked up in the log.
+  /// The entry after which the archive would continue, while it is looked up in the log. Null if
+  /// there is none, so that a new series begins.
   private @Nullable Candidate candidate;
+
+  /// The series of the open file.
+  private @Nullable Series series;
+
+  /// Why that series does not continue the archive, until its first file is published.
+  private String gap = "";
 
   /// The last file of this series; null if it has none.
   private @Nullable ArchiveFile previous;
 
   private @Nullable CompletableFuture<CommittedEntries> read;
+  private boolean hasReadArchive;
   private Instant lastFileTime = Instant.EPOCH;
+  private long wantedIndex;
   private long nextMark;
   private long nextRead;
   private long nextFile;
 
-  /// @param id null for a new series, which begins with whichever entry has its first index
-  private record Candidate(Series series, @Nullable EntryId id) {
-    long index() {
-      return id == null ? series.firstIndex() : id.index();
-    }
-  }
+  private record Candidate(Series series, EntryId id) {}
 
   /// Creates an archiver that does nothing until its first round.
   ///
@@ -141,91 +152,105 @@ public final class LogArchiver {
     if (pending != null && pending.isDone()) {
       read = null;
       CommittedEntries found = pending.join();
-      boolean hasMore = file == null ? resume(found, now) : copy(file, found, now);
-      long pause = hurriesUntil.isDone() ? intervals.mark.toNanos() : HURRIED_NANOS;
-      nextRead = hasMore ? now : now + pause;
+      long pause = intervals.mark.toNanos() / (found.entries().isEmpty() ? 1 : BUSY_READS);
+      nextRead = take(found, now) ? now : now + (hurriesUntil.isDone() ? pause : HURRIED_NANOS);
     }
     if (read == null && now - nextRead >= 0 && marks.confirmed() > 0) {
-      read =
-          file == null
-              ? node.services().committedEntries(candidate().index(), 1)
-              : node.services().committedEntries(file.last().index() + 1, READ_BYTES);
+      read = readLog();
       var unused = read.thenRun(wake);
     }
   }
 
-  private Candidate candidate() throws IOException {
-    if (candidate == null) {
+  private CompletableFuture<CommittedEntries> readLog() throws IOException {
+    if (file != null) {
+      return node.services().committedEntries(file.last().index() + 1, READ_BYTES);
+    }
+    if (!hasReadArchive) {
       archive.disk().createDirectory(archive.path());
       space.require();
       List<ArchiveFile> files = archive.files();
-      candidate = files.isEmpty() ? newSeries("the archive is empty") : after(files.getLast());
+      gap = status.series == null ? "" : "the files of the archive were removed";
+      candidate = files.isEmpty() ? null : after(files.getLast());
+      hasReadArchive = true;
     }
-    return candidate;
+    wantedIndex = candidate == null ? marks.confirmed() : candidate.id.index();
+    return node.services().committedEntries(wantedIndex, 1);
   }
 
-  private Candidate after(ArchiveFile last) throws IOException {
+  private @Nullable Candidate after(ArchiveFile last) throws IOException {
     previous = last;
     lastFileTime = last.time().isAfter(lastFileTime) ? last.time() : lastFileTime;
     try {
       ArchiveContent content = archive.read(last);
-      return last.lastIndex() > marks.confirmed()
-              || content.series().clusterId() != node.identity().clusterId()
-          ? newSeries("the archive ends with entries that this cluster does not have")
-          : new Candidate(content.series(), content.last());
+      if (content.isOf(node.identity().clusterId(), node.committedMembership().membership())) {
+        return new Candidate(content.series(), content.last());
+      }
+      gap = "the archive is of another cluster";
     } catch (ArchiveContent.Corrupt corrupt) {
-      return newSeries(String.valueOf(corrupt.getMessage()));
+      gap = String.valueOf(corrupt.getMessage());
     }
+    return null;
   }
 
-  private Candidate newSeries(String why) {
-    boolean isGap = previous != null;
-    previous = null;
-    LOG.log(
-        isGap ? Level.WARNING : Level.INFO,
-        "event=%s node=%d revision=%d detail=\"%s\""
-            .formatted(
-                isGap ? "archive-gap" : "archive-started", node.id(), marks.confirmed(), why));
-    return new Candidate(
-        new Series(node.identity().clusterId(), marks.confirmed(), startedAt), null);
+  /// Returns whether the next read is due at once.
+  private boolean take(CommittedEntries found, long now) throws IOException {
+    return file == null ? resume(found, now) : copy(file, found, now);
   }
 
-  /// Opens a file if the log has the candidate. Returns whether the next read is due at once.
+  /// Opens a file, unless the log lacks the candidate. Returns like [#take].
   private boolean resume(CommittedEntries found, long now) throws IOException {
-    Candidate wanted = candidate();
-    if (found.entries().isEmpty() && wanted.index() > found.base().index()) {
+    boolean isMissing = found.entries().isEmpty();
+    if (isMissing && wantedIndex > found.base().index() && wantedIndex <= marks.confirmed()) {
       return false; // after a repair, the state is ahead of the log
     }
-    EntryId actual =
-        found.entries().isEmpty()
-            ? EntryId.of(found.base())
-            : EntryId.of(found.entries().getFirst());
-    if (wanted.id == null ? actual.index() != wanted.index() : !wanted.id.matches(actual)) {
-      candidate = newSeries("the log no longer has the entry %d".formatted(wanted.index()));
-      return wanted.id != null;
-    }
-    file = new ArchiveWriter(archive, wanted.series, wanted.id == null ? actual : wanted.id);
-    status = new Status(wanted.series, status.markedAt, status.failure, status.failures);
+    EntryId start = isMissing ? EntryId.of(found.base()) : EntryId.of(found.entries().getFirst());
+    Candidate wanted = candidate;
     candidate = null;
+    if (wanted == null) {
+      previous = null;
+      series = new Series(node.identity().clusterId(), start.index(), startedAt);
+      file = new ArchiveWriter(archive, series, start);
+    } else if (wanted.id.matches(start)) {
+      gap = "";
+      series = wanted.series;
+      file = new ArchiveWriter(archive, series, wanted.id);
+    } else {
+      gap =
+          wantedIndex < start.index()
+              ? "the log no longer has the entry " + (wantedIndex + 1)
+              : "the archive ends with entries that this cluster does not have";
+    }
     nextFile = now;
     return true;
   }
 
-  /// Returns whether the next read is due at once.
   private boolean copy(ArchiveWriter open, CommittedEntries found, long now) throws IOException {
     open.add(found.entries());
     if (open.last().index() < found.base().index()) {
-      publish(open); // the entries before a gap still continue the earlier backups
+      end(open); // the entries before a gap still continue the earlier backups
       reset();
       return true;
     }
-    if (open.isFull() || now - nextFile >= 0) {
+    if (open.isFull() || (now - nextFile >= 0 && (previous == null || hasNews(open)))) {
       publish(open);
       space.require();
-      file = new ArchiveWriter(archive, Objects.requireNonNull(status.series), open.last());
+      file = new ArchiveWriter(archive, Objects.requireNonNull(series), open.last());
       nextFile = now + intervals.file.toNanos();
     }
     return open.last().index() < found.lastIndex();
+  }
+
+  /// A node without a quorum takes no backups either, so nothing would delete its empty files.
+  private boolean hasNews(ArchiveWriter open) {
+    return !open.isEmpty() || !marks.upTo(open.last().index()).isEmpty();
+  }
+
+  private void end(ArchiveWriter open) throws IOException {
+    if (hasNews(open)) {
+      publish(open);
+    } else {
+      open.close();
+    }
   }
 
   private void publish(ArchiveWriter open) throws IOException {
@@ -236,25 +261,65 @@ public final class LogArchiver {
     lastFileTime =
         Instant.ofEpochMilli(Math.max(node.clock().wallMillis(), lastFileTime.toEpochMilli() + 1));
     List<Mark> covered = marks.upTo(open.last().index());
-    previous = open.publish(covered, lastFileTime);
+    open.setIdentity(node.committedMembership().membership().identity());
+    ArchiveFile published = open.publish(covered, lastFileTime);
+    if (previous == null) {
+      logStart(Objects.requireNonNull(series));
+    }
+    previous = published;
     file = null;
     OptionalLong markedAt = marks.published(covered.size());
     if (!status.failure.isEmpty()) {
       LOG.log(Level.INFO, "event=archive-resumed node=" + node.id());
     }
     status =
-        new Status(
-            status.series, markedAt.isPresent() ? markedAt : status.markedAt, "", status.failures);
+        new Status(series, markedAt.isPresent() ? markedAt : status.markedAt, "", status.failures);
   }
 
-  /// Publishes what has been copied. No round may follow.
+  private void logStart(Series begun) {
+    String where = "node=" + node.id() + " revision=" + begun.firstIndex();
+    if (gap.isEmpty()) {
+      LOG.log(Level.INFO, "event=archive-started " + where);
+    } else {
+      LOG.log(Level.WARNING, "event=archive-gap " + where + " detail=\"" + gap + "\"");
+    }
+  }
+
+  /// Archives everything that is committed by now, and blocks meanwhile. If the node has already
+  /// stopped, it publishes only what has been copied. No round may follow.
   public void finish() {
     try {
+      catchUp();
       if (file != null) {
-        publish(file);
+        end(file);
       }
     } catch (IOException | RuntimeException failure) {
       failed(failure);
+    }
+  }
+
+  private void catchUp() throws IOException {
+    marks.collect();
+    await(marks.requestAgain(), intervals.mark); // briefly, because the last node has no quorum
+    marks.collect();
+    long last = Long.MAX_VALUE;
+    while (marks.confirmed() > 0 && (file == null || file.last().index() < last)) {
+      CompletableFuture<CommittedEntries> next = readLog();
+      await(next, LAST_READ_TIMEOUT);
+      if (!next.isDone() || !take(next.join(), node.clock().nanoTime())) {
+        return;
+      }
+      last = Math.min(last, next.join().lastIndex());
+    }
+  }
+
+  private void await(CompletableFuture<?> task, Duration timeout) {
+    try {
+      CompletableFuture.anyOf(task, node.terminated()).get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException unfinished) {
+      // The caller sees that the task has no result.
     }
   }
 
@@ -283,7 +348,7 @@ public final class LogArchiver {
 
   private void reset() {
     file = null;
-    candidate = null;
+    hasReadArchive = false;
     read = null;
     marks.forgetConfirmed();
   }

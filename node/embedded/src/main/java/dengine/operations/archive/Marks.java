@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 final class Marks {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+  /// A clock that is further ahead of the majority's is taken to be wrong.
+  private static final long MAX_LEAD_MILLIS = 5000;
+
   private record Reading(long index, OptionalLong millis, long nanoTime) {}
 
   private final Node node;
@@ -32,14 +35,38 @@ final class Marks {
   /// Starts a read, unless one is pending.
   void request() {
     if (pending == null) {
-      pending = node.read(true, this::read, Runnable::run, TIMEOUT);
-      var unused = pending.whenComplete((reading, failure) -> wake.run());
+      var unused = requestAgain();
     }
   }
 
-  /// The clock is read last, so that no write up to the index is later.
-  private Reading read() {
-    return new Reading(node.appliedIndex(), node.services().timeOfDay(), node.clock().nanoTime());
+  /// Starts a read in place of any pending one, and returns its end.
+  CompletableFuture<?> requestAgain() {
+    long began = node.clock().wallMillis();
+    pending = node.read(true, () -> read(began), Runnable::run, TIMEOUT);
+    return pending.whenComplete((reading, failure) -> wake.run());
+  }
+
+  /// The clocks are read last, so that no write up to the index is later.
+  private Reading read(long began) {
+    long index = node.appliedIndex();
+    OptionalLong majority = node.services().timeOfDay();
+    OptionalLong millis = date(began, node.clock().wallMillis(), majority);
+    return new Reading(index, millis, node.clock().nanoTime());
+  }
+
+  /// The time of a mark, which may be late but must not be early. Delayed reports make the majority
+  /// seem behind, and all clocks round down.
+  ///
+  /// @param began this node's wall clock before the read
+  /// @param ended the same clock after it
+  /// @return empty also after a pause, in which the index may have become outdated
+  static OptionalLong date(long began, long ended, OptionalLong majority) {
+    if (majority.isEmpty() || Math.abs(ended - began) > TIMEOUT.toMillis()) {
+      return OptionalLong.empty();
+    }
+    long agreed = majority.getAsLong();
+    return OptionalLong.of(
+        1 + (ended - agreed > MAX_LEAD_MILLIS ? agreed : Math.max(ended, agreed)));
   }
 
   /// Takes the result of a read that has ended. Without a quorum there is none.

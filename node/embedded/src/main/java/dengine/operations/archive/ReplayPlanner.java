@@ -17,6 +17,10 @@ final class ReplayPlanner {
   private static final String TOO_EARLY =
       "the backup is not known to be older than that; use an earlier backup";
 
+  private static final String UNDATED =
+      "this node could not date the revisions around that time; name a revision, or use another"
+          + " node's backup";
+
   private final Archive archive;
   private final ReplayPlan.Base backup;
   private final EntryId start;
@@ -26,6 +30,7 @@ final class ReplayPlanner {
   private @Nullable Series series;
   private @Nullable Mark mark;
   private @Nullable ArchiveFile unfinished;
+  private ArchiveContent.@Nullable Corrupt unreadable;
 
   ReplayPlanner(Archive archive, ReplayPlan.Base backup, Target target) {
     this.archive = archive;
@@ -44,7 +49,8 @@ final class ReplayPlanner {
         !files.isEmpty() && archive.isIncomplete(files.getLast()) ? files.removeLast() : null;
     try {
       for (ArchiveFile file : files.subList(firstOf(files), files.size())) {
-        ReplayPlan finished = follow(file, archive.read(file));
+        ArchiveContent content = isAtStart(file) ? readIfItHasStart(file) : archive.read(file);
+        ReplayPlan finished = content == null ? null : follow(file, content);
         if (finished != null) {
           return finished;
         }
@@ -62,53 +68,69 @@ final class ReplayPlanner {
         : stoppedBy("the archive ends before that");
   }
 
-  /// The position of the first file that has the backup's entry; the size if there is none.
+  /// The position of the file with which the way begins; the size if there is none.
   ///
-  /// After a cluster's disks were reverted, two series may have equal entries at that index. The
-  /// backup then belongs to the later one, unless it is older than that series.
+  /// After disks were reverted, several histories may share the backup's entry, even within a
+  // series.
+  /// The backup's own history was archived around the time of its creation. So this searches
+  // forward
+  /// from that time, and then backward.
   private int firstOf(List<ArchiveFile> files) throws IOException {
-    int first = files.size();
-    Series found = null;
-    ArchiveContent.Corrupt unreadable = null;
-    for (int i = 0; i < files.size(); i++) {
+    int older = (int) files.stream().filter(it -> it.time().isBefore(backup.created())).count();
+    for (int step = 0; step < files.size(); step++) {
+      int i = older + step < files.size() ? older + step : files.size() - 1 - step;
       long last = files.get(i).lastIndex();
-      long before = i == 0 ? 0 : files.get(i - 1).lastIndex();
-      // A series begins with a file that is published at once, so it ends close to its start.
-      if (last < start.index() || (found != null && before > start.index() && last >= before)) {
-        continue;
-      }
-      try {
-        ArchiveContent content = archive.read(files.get(i));
-        Series own = content.series();
-        if (own.clusterId() == backup.clusterId()
-            && content.holds(start)
-            && (found == null || (!own.equals(found) && !own.since().isAfter(backup.created())))) {
-          first = i;
-          found = own;
+      long before = step == 0 || i == 0 ? 0 : files.get(i - 1).lastIndex();
+      boolean startsLater = before > start.index() && last >= before;
+      if (last >= start.index() && !startsLater && readIfItHasStart(files.get(i)) != null) {
+        while (i > 0 && isAtStart(files.get(i - 1))) {
+          i--; // for the marks
         }
-      } catch (ArchiveContent.Corrupt corrupt) {
-        unreadable = unreadable == null ? corrupt : unreadable;
+        return i;
       }
     }
-    if (found == null && unreadable != null) {
+    if (unreadable != null) {
       throw unreadable;
     }
-    return first;
+    return files.size();
+  }
+
+  /// Such a file has no entry that the backup lacks, so nothing is lost if it is unusable.
+  private boolean isAtStart(ArchiveFile file) {
+    return file.lastIndex() == start.index() && end.index() == start.index();
+  }
+
+  private @Nullable ArchiveContent readIfItHasStart(ArchiveFile file) throws IOException {
+    try {
+      ArchiveContent content = archive.read(file);
+      return continues(content) ? content : null;
+    } catch (ArchiveContent.Corrupt corrupt) {
+      unreadable = unreadable == null ? corrupt : unreadable;
+      return null;
+    }
+  }
+
+  private boolean continues(ArchiveContent content) {
+    return content.isOf(backup.clusterId(), backup.point().membership())
+        && (end.index() == start.index()
+            ? content.holds(start)
+            : content.series().equals(series) && end.matches(content.after()));
   }
 
   /// Returns null if the target lies beyond this file.
   private @Nullable ReplayPlan follow(ArchiveFile file, ArchiveContent content) {
-    if (series != null && !(series.equals(content.series()) && end.matches(content.after()))) {
+    if (!continues(content)) {
       return stoppedBy(
-          "the archive has a gap or another history after revision %d, before %s; use a later backup, or another node's"
-              .formatted(end.index(), file.name()));
+          "the archive has a gap or another history after revision %s, before %s;"
+                  .formatted(end.index(), file.name())
+              + " use a later backup, or another node's");
     }
     series = content.series();
     end = content.last();
     chain.add(file);
     for (Mark next : content.marks()) {
       if (target instanceof Target.Time(Instant time) && next.time().isAfter(time)) {
-        return endBefore(next, time);
+        return endBefore(time);
       }
       if (next.revision() >= start.index()
           && !(target instanceof Target.Revision(long revision) && next.revision() > revision)) {
@@ -120,18 +142,13 @@ final class ReplayPlanner {
         : null;
   }
 
-  private ReplayPlan endBefore(Mark next, Instant time) {
+  private ReplayPlan endBefore(Instant time) {
     if (mark == null) {
       return endAt(start.index(), TOO_EARLY);
     }
-    boolean isVague =
-        next.revision() > mark.revision() && mark.time().plus(MAX_MARK_AGE).isBefore(time);
-    return endAt(
-        mark.revision(),
-        isVague
-            ? "this node could not date the revisions %d to %d; name a revision, or use another node's backup"
-                .formatted(mark.revision() + 1, next.revision())
-            : null);
+    // Even if the next mark has the same revision: the clock may have jumped ahead, and come back.
+    boolean isVague = mark.time().plus(MAX_MARK_AGE).isBefore(time);
+    return endAt(mark.revision(), isVague ? UNDATED : null);
   }
 
   /// The archive goes no further, which does not matter if the target is exactly its end.
