@@ -1,6 +1,7 @@
 package dengine.bench;
 
 import dengine.bench.embedded.EmbeddedLatency;
+import dengine.bench.etcd.ArchiveCommand;
 import dengine.bench.etcd.EtcdCommand;
 import dengine.bench.etcd.HistoryCommand;
 import dengine.bench.etcd.ScaleCommand;
@@ -40,6 +41,7 @@ import picocli.CommandLine.ScopeType;
       EtcdCommand.class,
       HistoryCommand.class,
       ScaleCommand.class,
+      ArchiveCommand.class,
       TablesCommand.class,
       PostgresCommand.class,
       JdbcCommand.class,

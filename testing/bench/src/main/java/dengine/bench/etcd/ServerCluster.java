@@ -262,8 +262,8 @@ final class ServerCluster implements AutoCloseable {
     processes.get(node).stop();
   }
 
-  void restart(int node) {
-    processes.set(node, launch(node));
+  void restart(int node, String... flags) {
+    processes.set(node, launch(node, flags));
   }
 
   @Override
@@ -297,11 +297,12 @@ final class ServerCluster implements AutoCloseable {
         .join();
   }
 
-  private ChildProcess launch(int node) {
+  private ChildProcess launch(int node, String... flags) {
     Path data = directory.resolve("node-" + (node + 1));
     List<String> members = links.isEmpty() ? peers : links.stream().map(TcpProxy::address).toList();
+    List<String> command = program.command(node, data, clients.get(node), peers.get(node), members);
     Launcher launcher =
-        Launcher.program(program.command(node, data, clients.get(node), peers.get(node), members));
+        Launcher.program(Stream.concat(command.stream(), Stream.of(flags)).toList());
     for (Map.Entry<String, String> variable : program.environment().entrySet()) {
       launcher = launcher.environment(variable.getKey(), variable.getValue());
     }

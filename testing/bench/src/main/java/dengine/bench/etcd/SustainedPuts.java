@@ -45,7 +45,9 @@ final class SustainedPuts {
                 : unaryPuts(cluster, inFlight));
   }
 
-  private void compare(ClusterPair clusters, String name, Function<ServerCluster, ClosedLoop> load)
+  /// Returns our totals, then the other side's.
+  List<SlotTotals> compare(
+      ClusterPair clusters, String name, Function<ServerCluster, ClosedLoop> load)
       throws Exception {
     Schedule schedule =
         new Schedule(
@@ -56,6 +58,7 @@ final class SustainedPuts {
     clusters.print(
         "bytes written per put and node",
         sides.stream().map(side -> side.bytesPerOperation() / clusters.ours().size()).toList());
+    return sides;
   }
 
   private static ClosedLoop unaryPuts(ServerCluster cluster, int inFlight) {

@@ -28,8 +28,9 @@ import org.HdrHistogram.Histogram;
 /// A process with some or all nodes of a bank. It reads one order per line, and responds with one
 /// line; see [LoadProcess].
 ///
-/// Arguments: `fields`, `tables` or `tools` (tables with the operator's tools), the store, the
-/// directory, all addresses, and the ids of this process's nodes.
+/// Arguments: `fields`, `tables`, `tools` (tables with the operator's tools) or `archive` (tables
+/// with continuous backup on two nodes), the store, the directory, all addresses, and the ids of
+/// this process's nodes.
 public final class BankNodesMain {
 
   private static final int ROWS_PER_COMMAND = 2000;
@@ -56,6 +57,11 @@ public final class BankNodesMain {
         if (arguments[0].equals("tools")) {
           config.set("monitoring.service_tools", "true").set("monitoring.data_tools", "true");
         }
+        if (arguments[0].equals("archive") && !id.equals("3")) {
+          config
+              .set("backup.directory", arguments[2] + "/backups")
+              .set("backup.continuous", "true");
+        }
         var engine =
             EmbeddedEngine.builder(config.build())
                 .service(TableBank.SERVICE)
@@ -75,6 +81,7 @@ public final class BankNodesMain {
     int[] numbers = Stream.of(order).skip(1).mapToInt(Integer::parseInt).toArray();
     return switch (order[0]) {
       case "count" -> String.valueOf(members.getFirst().bank.query(new Count()));
+      case "revision" -> String.valueOf(keysOf(member(true)).put("revision", "").join());
       case "open" -> open(numbers[0], numbers[1]);
       case "fill" -> fill(numbers[0]);
       case "growth" -> transferDuringGrowth(numbers[0], numbers[1], numbers[2]);

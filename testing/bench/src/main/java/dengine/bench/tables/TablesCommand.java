@@ -4,6 +4,7 @@ import dengine.bench.cluster.BenchCluster;
 import dengine.bench.etcd.EtcdCluster;
 import dengine.bench.measure.BenchOptions;
 import dengine.bench.measure.Comparison;
+import dengine.bench.measure.ContinuousBackup;
 import dengine.bench.measure.Report;
 import dengine.bench.measure.Sample;
 import dengine.client.ReplicaClient;
@@ -18,6 +19,7 @@ import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.DoubleAdder;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -53,7 +55,9 @@ public final class TablesCommand implements Callable<Integer> {
     /// Restart time and memory of one RocksDB node, at a tenth of the rows and at all of them.
     SIZE,
     /// A table on RocksDB that is used as a queue.
-    QUEUE
+    QUEUE,
+    /// Two archiving nodes on each store, compared with none, and the replay of their commands.
+    ARCHIVE
   }
 
   @Mixin BenchOptions options = new BenchOptions();
@@ -110,6 +114,10 @@ public final class TablesCommand implements Callable<Integer> {
           case STALL -> stall(directory);
           case SIZE -> size(directory);
           case QUEUE -> queue(directory);
+          case ARCHIVE -> {
+            archive("memory", directory.resolve("memory"));
+            archive("rocksdb", directory.resolve("rocksdb"));
+          }
         }
       } finally {
         PortableFiles.deleteTree(directory);
@@ -171,6 +179,33 @@ public final class TablesCommand implements Callable<Integer> {
         }
       }
     }
+  }
+
+  private void archive(String store, Path directory) throws Exception {
+    var archive = new ContinuousBackup(directory.resolve("ours/backups"));
+    DoubleAdder commands = new DoubleAdder();
+    Comparison sides = new Comparison();
+    long revision;
+    try (var other = threeNodes("", "tables", store, directory.resolve("other"));
+        var ours = threeNodes("", "archive", store, directory.resolve("ours"))) {
+      List.of(other, ours).forEach(side -> side.order("open 0 " + ACCOUNTS));
+      var _ = archive.awaitBackup();
+      sides.add("plain", other.load("leader", 1000, ACCOUNTS));
+      sides.add(
+          "archiving",
+          time -> {
+            LoadProcess.Slot slot = ours.run("leader", 1000, ACCOUNTS, time);
+            commands.add(slot.sample().perSecond() * slot.seconds());
+            return slot.sample();
+          });
+      report.add(store + ", 1000 in flight", sides.run(options));
+      revision = Long.parseLong(ours.order("revision"));
+      archive.awaitRevision(revision);
+    }
+    double rate =
+        Math.max(
+            sides.median("plain", Sample::perSecond), sides.median("archiving", Sample::perSecond));
+    archive.reportReplay(report, "commands on " + store, revision, commands.longValue(), rate);
   }
 
   private static LoadProcess loneCaller(
