@@ -79,7 +79,7 @@ public final class Archives {
 
   private Archives() {}
 
-  /// The archives of a release. Releases from 0.6.0 on have those that [#record] writes.
+  /// The archives of a release. Releases from 0.7.0 on have those that [#record] writes.
   public static Map<String, Archive> of(String version) {
     return switch (version) {
       case "0.1.0" ->
@@ -95,7 +95,8 @@ public final class Archives {
       case "0.3.0" -> thirdRelease();
       case "0.4.0" -> fourthRelease();
       case "0.5.0" -> fifthRelease();
-      default -> sixthRelease();
+      case "0.6.0" -> sixthRelease();
+      default -> seventhRelease();
     };
   }
 
@@ -111,6 +112,10 @@ public final class Archives {
     }
     try (Workspace workspace = new Workspace(scratch.resolve("cluster"))) {
       new StoreRecording(CLUSTER, workspace).record(release.resolve("cluster-killed"));
+    }
+    try (Workspace workspace = new Workspace(scratch.resolve("continuous"))) {
+      new StoreRecording(Layout.inMemory(21856), workspace)
+          .recordContinuousBackup(release.resolve("continuous-backup"));
     }
     CATALOG.record(release, scratch);
     for (Application application : SINCE_FIFTH_RELEASE) {
@@ -163,6 +168,12 @@ public final class Archives {
   private static Map<String, Archive> sixthRelease() {
     Map<String, Archive> archives = fifthRelease();
     SINCE_SIXTH_RELEASE.forEach(application -> application.addTo(archives));
+    return archives;
+  }
+
+  private static Map<String, Archive> seventhRelease() {
+    Map<String, Archive> archives = sixthRelease();
+    archives.put("continuous-backup", store(Layout.restored(21856)));
     return archives;
   }
 

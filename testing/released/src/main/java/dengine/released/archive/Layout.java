@@ -2,10 +2,13 @@ package dengine.released.archive;
 
 import static java.util.stream.Collectors.joining;
 
+import dengine.fixtures.process.Launcher;
 import dengine.released.support.Workspace;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -19,6 +22,9 @@ record Layout(List<Integer> ports, Set<Integer> rocksDbPorts, boolean backup) {
   static final String DATA = "data.tar.gz";
   static final String EXPECTED = "expected.json";
   static final String BACKUP = "backup.snap";
+
+  /// The `backup.directory` of a continuous backup.
+  static final String CONTINUOUS = "backups";
 
   static Layout inMemory(Integer... ports) {
     return new Layout(List.of(ports), Set.of(), false);
@@ -46,23 +52,47 @@ record Layout(List<Integer> ports, Set<Integer> rocksDbPorts, boolean backup) {
     return ids().mapToObj(id -> (usesRocksDb(id) ? "rocksdb@" : "memory@") + address(id));
   }
 
-  /// Unpacks the data directories, or restores one from the backup.
+  /// Unpacks the data directories, or restores one from the backup, after replaying it if it is a
+  /// continuous one.
   void unpack(Path stored, Workspace workspace) {
     workspace.unpack(stored.resolve(DATA));
+    firstScheduledBackup(workspace)
+        .ifPresent(first -> replay(workspace, first, "latest").requireSuccess());
     if (backup) {
       String restore = "snapshot restore " + BACKUP + " --dir node-1 --members " + members();
       workspace.dengine(restore).run().requireSuccess();
     }
   }
 
-  /// Starts a server for each node, and waits until all have a leader.
+  static Optional<String> firstScheduledBackup(Workspace workspace) {
+    return Stream.ofNullable(workspace.path(CONTINUOUS).toFile().list())
+        .flatMap(Stream::of)
+        .filter(name -> name.endsWith(".snap"))
+        .sorted()
+        .findFirst();
+  }
+
+  /// Writes [#BACKUP] from a scheduled backup and the entries after it.
+  static Launcher.Result replay(Workspace workspace, String scheduled, String until) {
+    return workspace
+        .dengine(
+            "snapshot replay %s/%s --until %s %s".formatted(CONTINUOUS, scheduled, until, BACKUP))
+        .run();
+  }
+
+  /// Starts a server for each node, and waits until all have a leader. If the directory
+  /// [#CONTINUOUS] exists, they archive into it, and retain their logs so that no gap arises.
   void start(Workspace workspace, String... settings) throws IOException {
+    boolean continuous = Files.isDirectory(workspace.path(CONTINUOUS));
     for (int id : ids().toArray()) {
       StringBuilder server = new StringBuilder();
       server.append("server --dir node-%d --node-id %d --listen %s".formatted(id, id, address(id)));
       if (!backup) {
         server.append(" --initial-cluster ").append(members());
-        server.append(" --set raft.snapshot.retained_log_entries=0");
+        server.append(
+            continuous
+                ? " --set backup.continuous=true --set backup.directory=" + CONTINUOUS
+                : " --set raft.snapshot.retained_log_entries=0");
       }
       if (ports.size() > 1) {
         server.append(" --set raft.election.election_timeout_min=3s");

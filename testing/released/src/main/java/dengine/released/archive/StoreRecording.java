@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// Fills a new cluster with every kind of write, kills it, and packs its data. Not thread-safe.
 ///
@@ -43,10 +44,7 @@ final class StoreRecording {
   Facts record(Path archive) throws IOException {
     layout.start(workspace);
     fill();
-    StoreFacts node = new StoreFacts(StoreFacts.Scope.HISTORY_IN_PARTS, gateway, gateway.as("ada"));
-    Facts facts = node.facts();
-    facts.putAll(node.nativeFacts(commands));
-    require(facts.has("native watch"), "the node has no history");
+    Facts facts = readFacts();
     workspace.killServers();
     for (String directory : layout.files()) {
       try (var files = Files.list(workspace.path(directory))) {
@@ -59,11 +57,41 @@ final class StoreRecording {
     return facts;
   }
 
-  /// Writes a backup of the data that [#record] has left. A backup has no history.
+  /// Writes a backup of the data that [#record] has left.
   void recordBackup(Facts facts, Path archive) throws IOException {
     layout.start(workspace);
     commands.run("snapshot save " + Layout.BACKUP);
-    workspace.pack(List.of(Layout.BACKUP), archive.resolve(Layout.DATA));
+    packBackup(Layout.BACKUP, facts, archive);
+  }
+
+  /// Writes a backup of the empty cluster, and a continuous backup of all writes after it.
+  void recordContinuousBackup(Path archive) throws IOException {
+    Files.createDirectory(workspace.path(Layout.CONTINUOUS));
+    layout.start(workspace);
+    String first =
+        Waiting.await("a scheduled backup")
+            .until(() -> Layout.firstScheduledBackup(workspace), Optional::isPresent)
+            .orElseThrow();
+    fill();
+    Facts facts = readFacts();
+    String last = String.valueOf(Gateway.revision(gateway.call("kv/range", key(History.LAST_KEY))));
+    Waiting.await("a replay of all writes")
+        .until(() -> Layout.replay(workspace, first, last), result -> result.exitCode() == 0);
+    workspace.killServers();
+    packBackup(Layout.CONTINUOUS, facts, archive);
+  }
+
+  private Facts readFacts() {
+    StoreFacts node = new StoreFacts(StoreFacts.Scope.HISTORY_IN_PARTS, gateway, gateway.as("ada"));
+    Facts facts = node.facts();
+    facts.putAll(node.nativeFacts(commands));
+    require(facts.has("native watch"), "the node has no history");
+    return facts;
+  }
+
+  /// A backup has no history.
+  private void packBackup(String file, Facts facts, Path archive) throws IOException {
+    workspace.pack(List.of(file), archive.resolve(Layout.DATA));
     Facts current = facts.only(name -> !name.matches("(?s)(read at|change|native) .*"));
     current.put("oldest revision", null);
     current.write(archive.resolve(Layout.EXPECTED));
