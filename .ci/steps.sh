@@ -217,6 +217,14 @@ runbooks() {
   testing/deployments/check-runbooks
 }
 
+# The manual's procedures for undoing a bad release, and for rebuilding a cluster from a copy of its continuous backup.
+point-in-time() {
+  command -v jq >/dev/null || apt_install jq || skip "no jq"
+  command -v rsync >/dev/null || apt_install rsync || skip "no rsync"
+  provide_archive
+  testing/deployments/check-runbooks point-in-time
+}
+
 # The manual's procedure for moving tables from PostgreSQL, with a server that the check starts.
 from-postgres() {
   local initdb='/usr/lib/postgresql/*/bin/initdb'

@@ -32,12 +32,17 @@ scp() {
   [[ ${*: -1} =~ ^root@(n[0-9])\.example:$ ]] && cp "${@:1:$#-1}" "/mnt/${BASH_REMATCH[1]}/root/"
 }
 
+# rsync <option>... root@nN.example:<directory> <directory>: the real program, without SSH.
+rsync() {
+  [[ ${*: -2:1} =~ ^root@(n[0-9])\.example:(.*)$ ]] && command rsync "${@:1:$#-2}" "/mnt/${BASH_REMATCH[1]}${BASH_REMATCH[2]}" "${*: -1}"
+}
+
 # The workstation's command. On a busy machine, calls to the cluster need more than their default timeout. The limit on
 # failures ends the manual's retry loops.
 failures=0
 dengine() {
   case "$*" in
-    'cert '* | 'doctor '* | 'snapshot verify '* | *--timeout*) ;;
+    'cert '* | 'doctor '* | 'snapshot verify '* | 'snapshot replay '* | *--timeout*) ;;
     *) set -- "$@" --timeout 90s ;;
   esac
   /mnt/admin/bin/dengine "$@" && failures=0 && return

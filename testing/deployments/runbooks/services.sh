@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Sourced by testing/deployments/check-runbooks, in a subshell inside its namespaces: the procedures for the data of
-# services. Production is three processes of Site.java on RocksDB.
+# services. Production is three processes of Site.java on RocksDB. The arguments are the procedures to run.
 
 export PRODUCTION=127.0.0.1:9181 STAGING=127.0.0.1:9281
 export DENGINE_ENDPOINTS=$PRODUCTION,127.0.0.1:9182,127.0.0.1:9183
@@ -12,7 +12,7 @@ mkdir /mnt/bin
 cat >/mnt/bin/dengine <<'END'
 #!/bin/sh
 case "$*" in
-  'snapshot verify '* | 'snapshot restore '*) ;;
+  'snapshot verify '* | 'snapshot restore '* | 'snapshot replay '* | 'snapshot changes '*) ;;
   *) set -- "$@" --timeout 90s ;;
 esac
 exec "$project/bin/dengine" "$@"
@@ -35,6 +35,7 @@ stop_processes() {
   wait 2>/dev/null
 }
 
+# start-production [<setting>...]
 start-production() {
   local id root=$project
   . bin/built-jar.sh
@@ -47,7 +48,7 @@ start-production() {
   touch production.mail
   for id in 1 2 3; do
     start_application site$id production.mail cluster.{node_id=$id,db_root_dir=site$id,listen_address=127.0.0.1:918$id} \
-      cluster.initial_cluster=1=$PRODUCTION,2=127.0.0.1:9182,3=127.0.0.1:9183
+      cluster.initial_cluster=1=$PRODUCTION,2=127.0.0.1:9182,3=127.0.0.1:9183 "$@"
   done
   for id in 1 2 3; do await_application site$id; done
 }
@@ -62,7 +63,7 @@ saves=0
 
 # Bob corrects his address during the repair. Cy's row is undamaged and newer than the backup, which lacks Di and Ed.
 repair-rows() {
-  local rows odd="-o'neil \$x"
+  local odd="-o'neil \$x"
   save "$odd:o@old:1" bob:bob@old:2 cy:cy@old:3 zoe:zoe@old:4
   follow backup
   save "$odd::1" bob::2 cy:cy@new:3 di:di@new:5 ed::6 zoe::40
@@ -71,9 +72,42 @@ repair-rows() {
   save bob:bob@new:2
   follow repair-rows
   [ "$(tail -n 1 /mnt/transcript.log | jq -r .key)" = ed ] || fail "the repair does not show the row that is still damaged"
+  require_users "$odd:o@old:1" bob:bob@new:2 cy:cy@new:3 di:di@new:5 ed::6 zoe:zoe@old:40
+}
+
+# require_users <name>:<email>:<age>...
+require_users() {
+  local rows
   rows=$(dengine service export site users 2>/dev/null | jq -r '"\(.key):\(.value.email):\(.value.age)"' | paste -sd ' ')
-  [ "$rows" = "$odd:o@old:1 bob:bob@new:2 cy:cy@new:3 di:di@new:5 ed::6 zoe:zoe@old:40" ] || fail "the repair left: $rows"
+  [ "$rows" = "$*" ] || fail "the repair left: $rows"
   logged dengine service verify site || fail "the repair has damaged the index"
+}
+
+# The backup has no user. While the bad release runs, Zoe changes her address before she loses it, and Di signs up. After
+# the rollback, Bob corrects his address, Ed leaves, Flo signs up, and Cy changes her age.
+undo-release() {
+  local odd="-o'neil \$x" revision
+  start-production backup.{directory=backups,continuous=true}
+  await_backup backups 1
+  save "$odd:o@old:1" bob:bob@old:2 cy:cy@old:3 ed:ed@old:6 zoe:zoe@old:4
+  save "$odd::1" bob::2 cy::3 di:di@new:5 ed::6 zoe:zoe@new:4
+  save zoe::40
+  revision=$(dengine put release fixed -o json | jq .revision)
+  await 120 "the archive to have the damage" logged archived backups 1 "$revision"
+  export BACKUP FIXED
+  BACKUP=$(compgen -G 'backups/dengine-*-node1-*.snap') FIXED=$(date '+%F %T.%3N')
+  save bob:bob@new:2 cy::30 flo:flo@new:7
+  logged dengine service delete site users ed || fail "cannot delete a user"
+  await 120 "the archive to have the later work" logged archived backups 1 $((revision + 2))
+  follow find-moment
+  follow replay-moment
+  [ "$(jq -r .value.email moment.jsonl | xargs)" = "$(echo {o,bob,cy,ed,zoe}@old)" ] || fail "the replay missed the moment"
+  follow last-good
+  follow plan-repair
+  follow repair-rows
+  [ "$(tail -n 1 /mnt/transcript.log | jq -r .key)" = cy ] || fail "the repair does not show the row that is still damaged"
+  [ "$(grep -c 'the row does not' /mnt/transcript.log)" = 3 ] || fail "the repair does not report the three rows that changed later"
+  require_users "$odd:o@old:1" bob:bob@new:2 cy::30 di:di@new:5 flo:flo@new:7 zoe:zoe@new:40
 }
 
 random_address() {
@@ -161,7 +195,7 @@ staging() {
 }
 
 cd "$project" || exit
-for procedure in start-production repair-rows erase-user start-jobs drill staging; do
+for procedure in "$@"; do
   say "services: $procedure"
   "$procedure"
 done
