@@ -29,7 +29,7 @@ final class ClusterErasure {
   enum Kind {
     ERASED,
     REMAINS,
-    /// A backup or an audit log that a member knows.
+    /// A backup, an archive or an audit log that a member knows.
     COPY,
     /// Something that the command cannot judge.
     NOTE

@@ -45,7 +45,7 @@ public final class EraseCommand extends ClusterCommand {
 
   @Option(
       names = "--accept-copies",
-      description = "Exit with code 0 if only scheduled backups and audit logs remain.")
+      description = "Exit with code 0 if only scheduled backups, archives and audit logs remain.")
   boolean acceptsCopies;
 
   @Override

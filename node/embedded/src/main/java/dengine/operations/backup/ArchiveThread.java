@@ -2,17 +2,16 @@ package dengine.operations.backup;
 
 import dengine.api.log.SafeLogger;
 import dengine.engine.Node;
-import dengine.engine.NodeException;
 import dengine.engine.NodeStatus;
 import dengine.operations.archive.Archive;
 import dengine.operations.archive.LogArchiver;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.ToLongFunction;
 
 /// Runs a [LogArchiver] on the thread `dengine-archive`. Any thread may call it: no method touches
 /// the archive's disk, and each wait ends after [BackupOptions#maxWait].
@@ -75,7 +74,8 @@ public final class ArchiveThread {
   /// Waits until the whole log is copied, and follows it closely until an erasure has ended.
   public void prepareFor(CompletableFuture<?> erasure) {
     archiver.hurryUntil(erasure);
-    var unused = catchUp(NodeStatus::lastIndex);
+    CompletableFuture<NodeStatus> now = node.statusSoon();
+    await(() -> now.state() == Future.State.SUCCESS && copiedIndex >= now.resultNow().lastIndex());
   }
 
   /// Follows the log closely from now on, because a last snapshot may compact it.
@@ -91,11 +91,9 @@ public final class ArchiveThread {
     }
     // Applications often close their node because they were interrupted.
     boolean wasInterrupted = Thread.interrupted();
-    long start = System.nanoTime();
-    boolean isComplete = !stopped && catchUp(NodeStatus::commitIndex);
     endRounds();
-    thread.awaitEnd(maxWait.minusNanos(System.nanoTime() - start));
-    if (!isComplete || thread.isAlive()) {
+    thread.awaitEnd(maxWait);
+    if (thread.isAlive() || !status().failure().isEmpty()) {
       LOG.log(Level.WARNING, "event=archive-incomplete node=" + node.id());
     }
     // When its disk responds again, the archive may already belong to a restarted node.
@@ -103,19 +101,6 @@ public final class ArchiveThread {
     if (wasInterrupted) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  private boolean catchUp(ToLongFunction<NodeStatus> index) {
-    NodeStatus now;
-    try {
-      now = node.status();
-    } catch (NodeException unresponsive) {
-      return false;
-    }
-    long wanted = index.applyAsLong(now);
-    // The archiver needs a leader to begin, but not to continue.
-    await(() -> copiedIndex >= wanted || (copiedIndex == 0 && now.leader() == 0));
-    return copiedIndex >= wanted;
   }
 
   /// Does not wait for an archiver that is failing.
