@@ -35,7 +35,7 @@ record PeerCalls(Node node, EventLoop loop) {
         Completion onReadable = (unused, failure) -> respond(from, ask, failure);
         long deadline = node.clock().nanoTime() + timeout(ask.timeoutNanos()).toNanos();
         PendingCall.Read read = new PendingCall.Read(deadline, onReadable);
-        read.requestedBy(from, ask.term());
+        read.requestedBy(from, ask);
         node.submit(read);
       }
       case Message.Forward.Appended unused -> loop.onResponse(from, message);

@@ -3,6 +3,7 @@ package dengine.engine.event;
 import dengine.api.log.SafeLogger;
 import dengine.engine.Completion;
 import dengine.engine.NodeException;
+import dengine.raft.Message;
 import dengine.raft.Position;
 import dengine.raft.Ticket;
 import java.lang.invoke.MethodHandles;
@@ -322,9 +323,9 @@ public abstract sealed class PendingCall implements Ticket, LoopEvent {
 
     /// Records the peer that has requested this read, and the term in its request. Called before
     /// the read is submitted.
-    public void requestedBy(int peer, long term) {
+    public void requestedBy(int peer, Message.Forward.AskReadIndex request) {
       requester = peer;
-      requesterTerm = term;
+      requesterTerm = request.term();
     }
 
     @Override

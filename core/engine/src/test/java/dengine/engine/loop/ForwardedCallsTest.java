@@ -114,7 +114,7 @@ final class ForwardedCallsTest {
   void aPeersReadCountsOnlyInTheTermOfItsRequest() {
     PendingCall.Read read = new PendingCall.Read(DEADLINE, null);
 
-    read.requestedBy(2, 5);
+    read.requestedBy(2, new Message.Forward.AskReadIndex(5, 1, DEADLINE));
 
     assertThat(List.of(4L, 5L, 6L)).map(read::requesterIn).containsExactly(0, 2, 0);
   }

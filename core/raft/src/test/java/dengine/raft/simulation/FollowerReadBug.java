@@ -4,7 +4,7 @@ import dengine.raft.Membership;
 import dengine.raft.Raft;
 import java.util.List;
 
-/// Mistakes in [FollowerReads], each of which drops one condition of rule R7 or R8. The
+/// Mistakes in [FollowerReads], each of which violates rule R7 or R8. The
 /// [Simulation] must find each one by a stale read.
 enum FollowerReadBug {
   NONE,
