@@ -9,9 +9,7 @@ import dengine.embedded.EngineConfig;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Node;
 import dengine.fixtures.TestSeed;
-import dengine.kv.KeyValueStore;
 import dengine.kv.KvStore;
-import dengine.kv.rows.RowSpace;
 import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.machine.TableIndex;
@@ -19,9 +17,7 @@ import dengine.tables.state.Keys;
 import dengine.tables.state.StoredRows;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
+import dengine.testkit.simulation.workload.OldStore;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -90,7 +86,7 @@ final class IndexVersionSimulationTest {
               .withRaft(simulated.parameters().raft());
       return new Deployment.Running(
           EmbeddedEngine.builder(config)
-              .store(upgraded.containsKey(parts.id()) ? new KvStore() : oldStore())
+              .store(upgraded.containsKey(parts.id()) ? new KvStore() : OldStore.create())
               .service(upgraded.getOrDefault(parts.id(), PLAIN))
               .storage(parts.storage())
               .transport(parts.transport())
@@ -99,22 +95,6 @@ final class IndexVersionSimulationTest {
               .random(random)
               .addedByOthers()
               .start());
-    }
-
-    private static KeyValueStore oldStore() {
-      KeyValueStore store = new KvStore();
-      InvocationHandler calls =
-          (proxy, method, arguments) -> {
-            try {
-              return method.getName().equals("newestVersion")
-                  ? RowSpace.VERSION
-                  : method.invoke(store, arguments);
-            } catch (InvocationTargetException thrown) {
-              throw thrown.getCause();
-            }
-          };
-      Class<?>[] types = {KeyValueStore.class};
-      return (KeyValueStore) Proxy.newProxyInstance(types[0].getClassLoader(), types, calls);
     }
 
     void upgrade(int id, Service<Users, Void> release) {

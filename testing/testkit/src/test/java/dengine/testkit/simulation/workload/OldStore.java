@@ -1,0 +1,29 @@
+package dengine.testkit.simulation.workload;
+
+import dengine.kv.KeyValueStore;
+import dengine.kv.KvStore;
+import dengine.kv.rows.RowSpace;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+
+/// The store of a release that supports only cluster version 3.6.
+public final class OldStore {
+  private OldStore() {}
+
+  public static KeyValueStore create() {
+    KeyValueStore store = new KvStore();
+    InvocationHandler calls =
+        (proxy, method, arguments) -> {
+          try {
+            return method.getName().equals("newestVersion")
+                ? RowSpace.VERSION
+                : method.invoke(store, arguments);
+          } catch (InvocationTargetException thrown) {
+            throw thrown.getCause();
+          }
+        };
+    Class<?>[] types = {KeyValueStore.class};
+    return (KeyValueStore) Proxy.newProxyInstance(types[0].getClassLoader(), types, calls);
+  }
+}
