@@ -25,6 +25,7 @@ import dengine.machine.service.ServiceTarget;
 import dengine.machine.session.ReplicaHeaderTarget;
 import dengine.machine.typed.OutcomeFormats;
 import dengine.operations.api.KeyHeaderFormats;
+import dengine.operations.archive.ArchiveFormats;
 import dengine.rocksdb.RocksFormats;
 import dengine.server.config.ConfigTarget;
 import dengine.server.config.ValueFormats;
@@ -80,6 +81,7 @@ final class Targets {
               OutcomeFormats::formats,
               QuarantineFormats::formats,
               RocksFormats::formats),
+          new FormatsTarget("archive", ArchiveFormats::formats),
           new FormatsTarget("table-parts", TableFormats::formats, RowFormats::formats),
           new FormatsTarget("indexes", IndexFormats::formats),
           new FormatsTarget("stored-tables", StoredFormats::formats),
