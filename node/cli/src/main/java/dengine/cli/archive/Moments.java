@@ -80,7 +80,8 @@ public record Moments(ZoneId zone, Instant now) {
                 new DateTimeException(
                     "'"
                         + name
-                        + "' is an unknown or ambiguous time zone; write UTC, +01:00 or Europe/Berlin"));
+                        + "' is an unknown or ambiguous time zone;"
+                        + " write UTC, +01:00 or Europe/Berlin"));
   }
 
   public String format(Instant time) {

@@ -67,7 +67,8 @@ final class MomentsTest {
     assertThat(reports)
         .containsExactly(
             "--until yesterday 12:05 am is 2027-01-02T00:05:00.000+01:00 (time zone Europe/Berlin)",
-            "--until 14:05 utc is 2027-01-03T14:05:00.000Z (time zone UTC), which is in the future");
+            "--until 14:05 utc is 2027-01-03T14:05:00.000Z (time zone UTC),"
+                + " which is in the future");
   }
 
   @Test

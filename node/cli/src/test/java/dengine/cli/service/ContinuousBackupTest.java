@@ -46,7 +46,7 @@ final class ContinuousBackupTest {
         new ShopNodes(
             directory,
             1,
-            "state_machine",
+            "storage.state_machine",
             store,
             "backup.directory",
             backups.toString(),
@@ -70,6 +70,7 @@ final class ContinuousBackupTest {
               {"service":"shop","table":"orders","key":1,"value":"tea"}
               {"service":"shop","table":"orders","key":2,"value":"jam"}
               {"service":"shop","table":"orders","key":1,"deleted":true}
+              {"service":"shop","table":"orders","key":2,"deleted":true}
               {"key":"permitted","value":"v"}
               """);
     }
@@ -80,6 +81,10 @@ final class ContinuousBackupTest {
     var _ = shop.submit(new ShopNodes.Order("tea", 1, Optional.empty()));
     var _ = shop.submit(new ShopNodes.Order("jam", 1, Optional.empty()));
     shop.submit(new ShopNodes.Forget(1));
+    nodes.retireWith(1, "monitoring.data_tools", "true");
+    ShopNodes.eventually(
+        () -> nodes.output("service", "drop", "shop", "--whole-service", "--accept-data-loss"));
+    ShopNodes.eventually(() -> assertThat(nodes.output("service", "list")).doesNotContain("shop"));
     Auth auth = nodes.engines.get(1).admin().withDeadline(ShopNodes.LONG).auth();
     auth.addUser("root", Optional.empty());
     auth.grant("root", Role.ADMIN);
