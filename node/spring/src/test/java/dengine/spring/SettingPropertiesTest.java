@@ -177,7 +177,10 @@ class SettingPropertiesTest {
 
   /// How the settings print a value.
   private String toml(String key, String value) {
-    var builder = ServerConfig.builder().environment(Map.of("HOSTNAME", "app-1"));
+    var builder =
+        ServerConfig.builder()
+            .set("backup.directory", "backups")
+            .environment(Map.of("HOSTNAME", "app-1"));
     for (String name : List.of("certificate", "key", "authority")) {
       builder.set("security.tls." + name, sample("security.tls." + name));
     }

@@ -5,11 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import dengine.api.Admin;
 import dengine.embedded.EmbeddedEngine;
+import dengine.embedded.tools.DirectTools;
 import dengine.operations.archive.Archive;
 import dengine.operations.archive.ArchiveFile;
 import dengine.operations.archive.LogArchiver;
 import dengine.operations.archive.ReplayPlan;
 import dengine.operations.archive.Target;
+import dengine.operations.erase.NodeEraser;
 import dengine.proto.v1.ArchiveStatus;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
@@ -40,6 +42,7 @@ final class ContinuousBackupTest {
   private final HangingDisk disk = new HangingDisk();
   private volatile long freeBytes = Long.MAX_VALUE;
   private Duration gapInterval = Duration.ofHours(1);
+  private Duration markInterval = SHORT;
   private Duration maxWait = LONG;
   private Runnable stopSchedule = () -> {};
   private EmbeddedEngine engine;
@@ -202,6 +205,23 @@ final class ContinuousBackupTest {
     until(() -> archive().files().isEmpty());
   }
 
+  @Test
+  @Tag("medium")
+  void erasingWaitsForAnArchiverThatIsBehind() throws IOException {
+    markInterval = Duration.ofHours(1);
+    start(continuous());
+    var eraser = (NodeEraser) DirectTools.eraser(engine.node(), engine.store());
+    eraser.beforeDroppingLog(schedule.archiver().orElseThrow()::prepareFor);
+    long erased = put();
+
+    eraser.eraseFiles(eraser.purge(LONG).join().getIndex(), LONG).join();
+    long last = put();
+    stopSchedule.run();
+
+    assertThat(engine.node().status().history().firstIndex()).isGreaterThan(erased);
+    assertThat(reach(backups().getFirst())).isGreaterThanOrEqualTo(last);
+  }
+
   /// Compacts the log while the archive's disk hangs.
   private void causeGap() {
     int before = disk.hungCalls();
@@ -233,7 +253,7 @@ final class ContinuousBackupTest {
         new BackupOptions(
             disk.behind(Disk.class, Disk.system()),
             _ -> freeBytes,
-            new LogArchiver.Intervals(SHORT, SHORT),
+            new LogArchiver.Intervals(markInterval, SHORT),
             gapInterval,
             maxWait);
     Admin admin = disk.behind(Admin.class, engine.admin());
