@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
@@ -102,20 +103,20 @@ public final class ArchiveCommand implements Callable<Integer> {
     try (var ours = new ServerCluster(program("archiving"), 3, directory);
         var other = new ServerCluster(program("plain"), 3, directory)) {
       ContinuousBackup archive = startArchiving(ours, directory);
-      long first = revision(ours);
+      LongAdder puts = new LongAdder();
       ClusterPair clusters = ClusterPair.suspended(ours, other);
       System.out.println(clusters.heading());
       List<SlotTotals> sides =
           sustained.compare(
               clusters,
               "sustained put, " + IN_FLIGHT + " in flight",
-              cluster -> randomPuts(cluster, IN_FLIGHT, EtcdCalls.KEYS, _ -> {}));
+              cluster -> randomPuts(cluster, IN_FLIGHT, EtcdCalls.KEYS, _ -> puts.increment()));
       ours.resume();
       long last = revision(ours);
       archive.awaitRevision(last);
       ours.suspend();
       double rate = Math.max(sides.getFirst().perSecond(), sides.getLast().perSecond());
-      archive.reportReplay(report, "puts on " + store, last, last - first, rate);
+      archive.reportReplay(report, "puts on " + store, last, puts.sum(), rate);
     }
   }
 
