@@ -165,7 +165,7 @@ final class BatchConsumerTest {
 
   @Test
   @Tag("medium")
-  void noNodeSkipsAnEventThatHasNotFailed(@TempDir Path directory) {
+  void onlyTheLeaderSkipsAnEventThatHasNotFailedDuringAPause(@TempDir Path directory) {
     nodes.close();
     nodes = new ShopNodes(directory, 2, Post.SERVICE, "monitoring.data_tools", "true");
     nodes.elect(2);
@@ -177,7 +177,6 @@ final class BatchConsumerTest {
     publish(2, 1);
     eventually(() -> assertThat(nodes.output("service", "consumers", "post")).contains("mail"));
 
-    expectNoSkip("has not failed or hung alone");
     var request = InterveneRequest.newBuilder().setService("post");
     request.getSkipBuilder().setConsumer("mail").setEvent(1);
     List<String> followerFirst = List.of(nodes.endpoints().split(","));
@@ -186,8 +185,9 @@ final class BatchConsumerTest {
           .hasMessageContaining("only the leader");
     }
 
+    nodes.output("service", "skip", "post", "mail", "1");
     nodes.output("service", "resume", "post");
-    expectCalls("[[1, 2]]");
+    expectCalls("[[2]]");
   }
 
   @Test
@@ -198,7 +198,9 @@ final class BatchConsumerTest {
     consume(3, _ -> paused.get());
     expectCalls("[[1, 2, 3]]");
 
+    expectNoSkip("has not failed or hung alone");
     nodes.output("service", "pause", "post");
+    expectNoSkip("wait for the current batch");
     paused.complete(null);
     eventually(
         () -> assertThat(nodes.output("service", "consumers", "post")).containsPattern("mail +3"));

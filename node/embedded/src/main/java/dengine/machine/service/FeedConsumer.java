@@ -153,8 +153,8 @@ final class FeedConsumer implements EventCursor.Receiver {
   }
 
   /// Handles an operator's request to skip the next event, and returns the reason if it must stay.
-  /// A consumer of batches gives up only an event that has failed or hung alone. If a batch hangs,
-  /// its call is abandoned instead.
+  /// A consumer of batches gives up only an event that has failed or hung alone, or any event once
+  /// a pause has taken effect. If a batch hangs, its call is abandoned instead.
   Optional<String> requestSkip(long number) {
     if (action.batchSize(number) == 1) {
       return Optional.empty();
@@ -172,10 +172,15 @@ final class FeedConsumer implements EventCursor.Receiver {
                   + " If one of them hangs again, `dengine status` will name it")
               .formatted(stuck.first, stuck.last));
     }
-    return stuck.contains(number) || lastFailedAlone == number
+    Attempt attempt = running;
+    boolean isPaused =
+        monitor.summary().isPaused() && (attempt == null || !attempt.events.isBatch());
+    return isPaused || stuck.contains(number) || lastFailedAlone == number
         ? Optional.empty()
         : Optional.of(
-            "event %d has not failed or hung alone; see `dengine status`".formatted(number));
+            ("event %d has not failed or hung alone; see `dengine status`. To skip it anyway,"
+                    + " pause the service and wait for the current batch to end")
+                .formatted(number));
   }
 
   /// Whether a skip has abandoned the call that the consumer is stuck in, or the log has moved past
