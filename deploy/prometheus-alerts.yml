@@ -269,6 +269,15 @@ groups:
           summary: "The last {{ $value | humanizeDuration }} cannot be restored from the backups of node {{ $labels.node }} of {{ $labels.job }}."
           description: "The archive cannot be written, or needs a backup after a gap, or the node has no quorum. Run dengine status, and look for event=archive-failed or event=archive-gap in the node's log."
 
+      - alert: DEngineArchiveHasGaps
+        # increase() extrapolates, so a single gap yields slightly more than 1.
+        expr: increase(dengine_backup_archive_gaps_total[1h]) > 1.5
+        labels:
+          severity: warning
+        annotations:
+          summary: "The archive of node {{ $labels.node }} of {{ $labels.job }} has had several gaps within the last hour."
+          description: "No moment within a gap can be restored. Look for event=archive-gap in the node's log. Use a faster disk for the archive, or retain more of the log."
+
       - alert: DEngineConsumerStalled
         expr: dengine_service_consumer_stalled_seconds > 60
         for: 1m

@@ -122,5 +122,9 @@ final class OperationsMeters {
         "dengine.backup.archive.failures",
         "failed attempts to write the archive",
         schedule -> schedule.archiveStatus().map(ArchiveStatus::getFailures).orElse(0L));
+    backups.counter(
+        "dengine.backup.archive.gaps",
+        "gaps in the archive that have required a new backup",
+        schedule -> schedule.archiveStatus().map(ArchiveStatus::getGaps).orElse(0L));
   }
 }

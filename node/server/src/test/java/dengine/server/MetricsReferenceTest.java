@@ -108,6 +108,7 @@ final class MetricsReferenceTest {
             "dengine.backup.age",
             "dengine.backup.archive.age",
             "dengine.backup.archive.failures",
+            "dengine.backup.archive.gaps",
             "dengine.backup.failures",
             "dengine.backup.interval",
             "dengine.client.requests",

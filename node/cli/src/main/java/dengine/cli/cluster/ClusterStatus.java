@@ -265,6 +265,8 @@ record ClusterStatus(
         "directory", archive.getDirectory(),
         "continues_backup", archive.getContinuesBackup(),
         "age_ms", archive.getAgeMs(),
+        "gaps", archive.getGaps(),
+        "backup_missing", archive.getBackupMissing(),
         "failure", archive.getFailure().isEmpty() ? null : archive.getFailure());
   }
 

@@ -46,6 +46,15 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
     void writeTo(FileChannel file) throws IOException;
   }
 
+  /// A backup was not begun for lack of space.
+  static final class Full extends IOException {
+    private static final long serialVersionUID = 1;
+
+    Full(String message) {
+      super(message);
+    }
+  }
+
   BackupDirectory(Path path, String owner) {
     this(path, owner, BackupDirectory::usableBytes);
   }
@@ -141,7 +150,7 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
     long free = freeBytes.applyAsLong(path);
     long needed = requiredBytes(bytes);
     if (free < needed) {
-      throw new IOException(
+      throw new Full(
           "%s MiB are free, but a backup requires %s MiB; free up space or change backup.directory"
               .formatted(free >> 20, Math.ceilDiv(needed, 1 << 20)));
     }
@@ -191,18 +200,38 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
     }
   }
 
+  /// Applies retention without a new backup, and keeps the newest intact one of each kind. Does
+  /// nothing after the clock was set back, because the names do not tell then which one that is.
+  void retainExisting(int count, Instant now) throws IOException {
+    Optional<Instant> scheduled = newestVerified(now);
+    if (scheduled.isEmpty()
+        || Stream.concat(newestFirst().stream(), afterGaps().newestFirst().stream())
+            .anyMatch(now::isBefore)) {
+      return;
+    }
+    Instant newest = scheduled.get();
+    retain(count, newest);
+    retainAfterGaps(count, afterGaps().newestVerified(now).filter(newest::isBefore).orElse(newest));
+  }
+
   private static Comparator<Instant> byAge(Instant latest) {
     return Comparator.comparing(latest::isBefore).thenComparing(Comparator.reverseOrder());
   }
 
   /// Deletes the files of an archive that none of the backups needs.
   ///
-  /// @param isLive whether the node is still archiving
+  /// @param isLive whether the node is still archiving; if not, an empty archive is deleted too
   /// @throws StorageException if a backup is unreadable, in which case nothing is deleted
   void trim(Archive archive, boolean isLive) throws IOException {
-    if (archive.files().isEmpty()) {
-      return;
+    if (!archive.files().isEmpty()) {
+      trimFiles(archive, isLive);
     }
+    if (!isLive && Files.isDirectory(archive.path(), LinkOption.NOFOLLOW_LINKS)) {
+      var unused = archive.path().toFile().delete(); // fails if it has files, or is a mount point
+    }
+  }
+
+  private void trimFiles(Archive archive, boolean isLive) throws IOException {
     List<SavedBackup> kept = new ArrayList<>();
     for (BackupDirectory kind : List.of(this, afterGaps())) {
       kind.newestFirst().forEach(time -> kept.add(kind.read(time)));

@@ -5,6 +5,8 @@ import dengine.engine.Node;
 import dengine.operations.archive.Archive;
 import dengine.operations.archive.ArchiveFile;
 import dengine.operations.archive.LogArchiver;
+import dengine.operations.archive.Mark;
+import dengine.operations.archive.ReplayPlan;
 import dengine.operations.archive.Series;
 import dengine.proto.v1.ArchiveStatus;
 import java.io.IOException;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,12 +40,20 @@ final class ContinuousBackup {
 
   private final Node node;
   private final Archive archive;
+  private final Duration interval;
   private final BackupOptions options;
   private final ArchiveThread thread;
   private final long startNanos = System.nanoTime();
   private volatile @Nullable Base newest;
 
-  /// Whether one of the [#neededFiles] was deleted.
+  /// The newest moment that is known to be restorable, on the monotonic clock. It outlasts a gap.
+  private volatile long restorableNanos = startNanos;
+
+  private volatile boolean isBackupMissing;
+  private final AtomicLong gaps = new AtomicLong();
+  private boolean isGapCounted;
+
+  /// Whether a file after the newest backup is missing or corrupt.
   private volatile boolean lacksFiles;
 
   /// The files after the newest backup that the last search has found.
@@ -50,11 +61,13 @@ final class ContinuousBackup {
 
   private long nextSearch = startNanos;
   private long nextGapBackup = startNanos;
+  private long nextReplacement = startNanos;
   private long seenFailures;
 
-  ContinuousBackup(Node node, Archive archive, BackupOptions options) {
+  ContinuousBackup(Node node, Archive archive, Duration interval, BackupOptions options) {
     this.node = node;
     this.archive = archive;
+    this.interval = interval;
     this.options = options;
     this.thread = new ArchiveThread(node, archive, this::requireSpace, options);
   }
@@ -77,7 +90,7 @@ final class ContinuousBackup {
     }
   }
 
-  /// Finds the newest backup from before a restart.
+  /// Finds the newest backup from before a restart, and verifies how far the archive continues it.
   ///
   /// @param scheduled the newest intact one that the schedule has taken
   void resume(BackupDirectory directory, Instant scheduled) throws IOException {
@@ -88,6 +101,10 @@ final class ContinuousBackup {
             .filter(time -> !time.isBefore(scheduled))
             .map(directory.afterGaps()::read)
             .orElseGet(() -> directory.read(scheduled));
+    ReplayPlan plan = backup.planToLatest(archive);
+    plan.obstacle().ifPresent(this::foundGap);
+    Optional<Instant> marked = plan.mark().map(Mark::time).filter(Instant.now()::isAfter);
+    restorableNanos = nanosAt(marked.filter(backup.begun()::isBefore).orElse(backup.begun()));
     newest = new Base(backup, nanosAt(backup.begun()), false);
   }
 
@@ -97,16 +114,29 @@ final class ContinuousBackup {
 
   /// Records a new backup, and the monotonic time at which it was begun.
   void saved(SavedBackup backup, long nanos) {
+    if (isBackupMissing && nanos - nextReplacement >= 0) {
+      nextReplacement = nanos + interval.toNanos();
+    }
+    isBackupMissing = false;
+    isGapCounted = false;
+    restorableNanos = nanos;
     newest = new Base(backup, nanos, true);
     neededFiles = Set.of();
     lacksFiles = false;
   }
 
-  /// Whether an extra backup is due. While archiving fails, one would only take up space.
+  /// Whether an extra backup is due. While archiving fails, one would only take up space. A
+  /// missing backup is replaced only once per interval, because a script may move each one away.
   boolean needsBackup() {
     LogArchiver.Status status = thread.status();
     lookForDeletedFiles(status);
+    restorableNanos = restorableNanos(status);
+    if (newest != null && status.series() != null && !continues(newest, status) && !isGapCounted) {
+      isGapCounted = true;
+      gaps.incrementAndGet();
+    }
     return status.series() != null
+        && (!isBackupMissing || System.nanoTime() - nextReplacement >= 0)
         && status.failure().isEmpty()
         && !continues(newest, status)
         && System.nanoTime() - nextGapBackup >= 0;
@@ -124,28 +154,31 @@ final class ContinuousBackup {
     if (base == null) {
       return;
     }
-    // Operators move backups elsewhere, so a missing one counts only if the archive has failed too.
-    if (hasFailed && Files.notExists(base.backup.file())) {
+    // If the archive is gone too, a backup is of use only after the archiver has noticed that.
+    if (Files.notExists(base.backup.file()) && (hasFailed || Files.exists(archive.path()))) {
       newest = null;
+      restorableNanos = startNanos;
+      isBackupMissing = true;
+      LOG.log(
+          Level.WARNING,
+          "event=backup-missing node=%s file=\"%s\"".formatted(node.id(), base.backup.file()));
     } else if (!lacksFiles && System.nanoTime() - nextSearch >= 0) {
       nextSearch = System.nanoTime() + options.gapInterval().toNanos();
-      searchAfter(base.backup);
+      searchAfter(base);
     }
   }
 
   /// The archiver notices only the loss of its last file.
-  private void searchAfter(SavedBackup backup) {
+  private void searchAfter(Base base) {
+    SavedBackup backup = base.backup;
     try {
       Set<ArchiveFile> found =
           archive.files().stream()
               .filter(it -> it.lastIndex() >= backup.index() && it.time().isAfter(backup.begun()))
               .collect(Collectors.toSet());
       if (!found.containsAll(neededFiles)) {
-        lacksFiles = true;
-        LOG.log(
-            Level.WARNING,
-            "event=archive-gap node=%s detail=\"files were deleted from %s\""
-                .formatted(node.id(), archive.path()));
+        restorableNanos = base.nanos;
+        foundGap("files were deleted from " + archive.path());
       }
       neededFiles = found;
     } catch (IOException | UncheckedIOException e) {
@@ -153,24 +186,38 @@ final class ContinuousBackup {
     }
   }
 
+  private void foundGap(String detail) {
+    lacksFiles = true;
+    LOG.log(Level.WARNING, "event=archive-gap node=%s detail=\"%s\"".formatted(node.id(), detail));
+  }
+
+  private long restorableNanos(LogArchiver.Status status) {
+    long known = restorableNanos;
+    if (!continues(newest, status) || status.markedAt().isEmpty()) {
+      return known;
+    }
+    long marked = System.nanoTime() - (node.clock().nanoTime() - status.markedAt().getAsLong());
+    return marked - known > 0 ? marked : known;
+  }
+
+  /// Until this process has published a file, only what [#resume] has verified counts.
   private boolean continues(@Nullable Base base, LogArchiver.Status status) {
     Series series = status.series();
-    return base != null && series != null && !lacksFiles && base.isContinuedBy(series);
+    return base != null
+        && !lacksFiles
+        && (series == null ? !base.isOwn : base.isContinuedBy(series));
   }
 
   /// Reports the age of the newest moment that can be restored, without touching the disk.
   ArchiveStatus status() {
     LogArchiver.Status status = thread.status();
-    Base base = newest;
-    boolean continues = continues(base, status);
-    long age = System.nanoTime() - (base == null ? startNanos : base.nanos);
-    if (continues && status.markedAt().isPresent()) {
-      age = Math.min(age, node.clock().nanoTime() - status.markedAt().getAsLong());
-    }
+    long restorable = restorableNanos(status);
     return ArchiveStatus.newBuilder()
         .setDirectory(archive.path().toString())
-        .setContinuesBackup(continues)
-        .setAgeMs(Duration.ofNanos(age).toMillis())
+        .setContinuesBackup(continues(newest, status))
+        .setBackupMissing(isBackupMissing)
+        .setGaps(gaps.get())
+        .setAgeMs(Duration.ofNanos(System.nanoTime() - restorable).toMillis())
         .setFailure(status.failure())
         .setFailures(status.failures())
         .build();

@@ -1,8 +1,12 @@
 package dengine.operations.backup;
 
+import dengine.operations.archive.Archive;
+import dengine.operations.archive.ReplayPlan;
 import dengine.operations.archive.Series;
+import dengine.operations.archive.Target;
 import dengine.storage.Disk;
 import dengine.storage.SnapshotFile;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 
@@ -21,6 +25,14 @@ record SavedBackup(Path file, long index, long bytes, Instant begun, Instant cre
           snapshot.bytes(),
           begun,
           Instant.ofEpochMilli(snapshot.createdMillis()));
+    }
+  }
+
+  /// Verifies all files of an archive that follow this backup.
+  ReplayPlan planToLatest(Archive archive) throws IOException {
+    try (SnapshotFile open = SnapshotFile.open(Disk.system(), file)) {
+      var base = new ReplayPlan.Base(open.clusterId(), open.snapshot().point(), created);
+      return ReplayPlan.of(archive, base, new Target.Latest(), unused -> {});
     }
   }
 

@@ -80,7 +80,7 @@ public final class ScheduledBackups implements AutoCloseable {
         config
             .backupDirectory()
             .filter(unused -> config.backupContinuous())
-            .map(path -> new ContinuousBackup(node, archiveIn(path), options));
+            .map(path -> new ContinuousBackup(node, archiveIn(path), interval, options));
   }
 
   /// The time between two backups; zero if they are off.
@@ -222,6 +222,9 @@ public final class ScheduledBackups implements AutoCloseable {
       directory = open(path);
       time = backUp(occasion == Occasion.GAP ? directory.afterGaps() : directory, occasion);
     } catch (IOException | ExecutionException | RuntimeException e) {
+      if (e instanceof BackupDirectory.Full) {
+        makeRoom(path);
+      }
       failed("backup-failed", "the backup failed", path, e);
       return false;
     }
@@ -236,6 +239,19 @@ public final class ScheduledBackups implements AutoCloseable {
       failed("backup-cleanup-failed", "old backups could not be deleted", path, e);
     }
     return true;
+  }
+
+  /// An archive may have taken the space, and would otherwise shrink only after a new backup.
+  private void makeRoom(Path path) {
+    try {
+      if (!archiveIn(path).files().isEmpty()) {
+        BackupDirectory directory = open(path);
+        directory.retainExisting(config.backupRetain(), Instant.now());
+        directory.trim(archiveIn(path), continuous.isPresent());
+      }
+    } catch (IOException | RuntimeException e) {
+      failed("backup-cleanup-failed", "old backups could not be deleted", path, e);
+    }
   }
 
   private Instant backUp(BackupDirectory directory, Occasion occasion)

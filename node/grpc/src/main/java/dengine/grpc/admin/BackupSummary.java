@@ -61,9 +61,11 @@ public record BackupSummary(
   }
 
   private static String line(ArchiveStatus archive) {
+    String gaps =
+        archive.getGaps() == 0 ? "" : " (gaps since the node started: " + archive.getGaps() + ")";
     return archive.getContinuesBackup()
-        ? "archived up to " + text(ageOf(archive)) + " ago: " + archive.getDirectory()
-        : "the archive does not continue a backup yet: " + archive.getDirectory();
+        ? "archived up to " + text(ageOf(archive)) + " ago: " + archive.getDirectory() + gaps
+        : "the archive does not continue a backup yet: " + archive.getDirectory() + gaps;
   }
 
   private static Duration ageOf(ArchiveStatus archive) {
@@ -86,6 +88,10 @@ public record BackupSummary(
   private static Optional<String> archiveProblem(ArchiveStatus archive) {
     if (!archive.getFailure().isEmpty()) {
       return Optional.of("archiving failed: " + archive.getFailure());
+    }
+    if (archive.getBackupMissing()) {
+      return Optional.of(
+          "the newest backup was deleted or moved, and nothing can be restored without a backup");
     }
     if (ageOf(archive).compareTo(MAX_ARCHIVE_AGE) <= 0) {
       return Optional.empty();

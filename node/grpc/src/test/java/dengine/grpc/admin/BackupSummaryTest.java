@@ -29,6 +29,9 @@ final class BackupSummaryTest {
         .contains("does not continue a backup");
     assertThat(with(archive.setAgeMs(0).setFailure("full")).problem())
         .contains("archiving failed: full");
+    assertThat(with(archive.clearFailure().setBackupMissing(true)).problem().orElseThrow())
+        .contains("deleted or moved");
+    assertThat(with(archive.setGaps(2)).last()).endsWith("(gaps since the node started: 2)");
   }
 
   private static BackupSummary with(ArchiveStatus.Builder archive) {

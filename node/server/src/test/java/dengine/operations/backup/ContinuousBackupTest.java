@@ -107,6 +107,7 @@ final class ContinuousBackupTest {
 
     causeGap();
     until(() -> !status().getContinuesBackup() && status().getAgeMs() > 1000);
+    until(() -> status().getGaps() == 2);
     stop();
     startNode(node());
     startSchedule(continuous());
@@ -202,7 +203,7 @@ final class ContinuousBackupTest {
             .set("backup.interval", "1s")
             .set("backup.retain", "1"));
 
-    until(() -> archive().files().isEmpty());
+    until(() -> Files.notExists(archive().path()));
   }
 
   @Test
@@ -220,6 +221,86 @@ final class ContinuousBackupTest {
 
     assertThat(engine.node().status().history().firstIndex()).isGreaterThan(erased);
     assertThat(reach(backups().getFirst())).isGreaterThanOrEqualTo(last);
+  }
+
+  @Test
+  @Tag("medium")
+  void aLowerRetentionTakesEffectWithoutSpaceForABackup() throws IOException {
+    start(continuous().set("backup.interval", "1s"));
+    until(() -> putAndArchive() > 0 && backups().size() >= 3);
+    stopSchedule.run();
+    List<Path> before = backups().stream().sorted().toList();
+    ArchiveFile oldest = archive().files().getFirst();
+    Files.writeString(before.getLast(), "corrupt");
+
+    freeBytes = 0;
+    startSchedule(continuous().set("backup.interval", "1s").set("backup.retain", "1"));
+    until(() -> schedule.failures() > 0);
+
+    assertThat(backups()).containsExactly(before.get(before.size() - 2));
+    assertThat(archive().files()).doesNotContain(oldest);
+  }
+
+  @Test
+  @Tag("medium")
+  void aDeletedBackupIsReportedAndReplacedOncePerInterval() throws IOException {
+    gapInterval = SHORT;
+    start(continuous());
+
+    Files.delete(backups().getFirst());
+    until(() -> backups().size() == 1 && status().getContinuesBackup());
+    Files.delete(afterGap());
+    until(() -> status().getBackupMissing());
+    int files = archive().files().size();
+    until(() -> archive().files().size() > files + 20);
+
+    assertThat(backups()).isEmpty();
+    assertThat(status().getContinuesBackup()).isFalse();
+  }
+
+  @Test
+  @Tag("medium")
+  void aFileThatIsCorruptedWhileTheNodeIsDownCausesABackup() throws IOException {
+    start(continuous());
+    long lost = putAndArchive();
+    var _ = putAndArchive();
+    stop();
+    ArchiveFile file =
+        archive().files().stream().filter(it -> it.lastIndex() >= lost).findFirst().orElseThrow();
+    Files.write(archive().pathOf(file), new byte[file.bytes()]);
+
+    start(continuous());
+
+    assertThat(backups()).hasSize(2);
+    assertThat(status().getGaps()).isOne();
+  }
+
+  @Test
+  @Tag("medium")
+  void whatWasArchivedStillCountsAfterARestartAndAGap() {
+    start(continuous());
+    until(() -> millisBeyondBackup() > 1500);
+    stopSchedule.run();
+
+    freeBytes = 0; // for neither a new file nor a backup
+    startSchedule(continuous());
+    until(() -> status().getContinuesBackup());
+    assertThat(millisBeyondBackup()).isGreaterThan(1000);
+
+    freeBytes = Long.MAX_VALUE;
+    var _ = putAndArchive();
+    causeGap();
+    until(() -> backups().size() == 2 && status().getContinuesBackup());
+    long atGapBackup = schedule.age().toMillis();
+    until(() -> millisBeyondBackup() > atGapBackup + 1000);
+    causeGap();
+    until(() -> !status().getContinuesBackup());
+    assertThat(millisBeyondBackup()).isGreaterThan(atGapBackup);
+  }
+
+  /// How far the newest moment that can be restored lies after the scheduled backup.
+  private long millisBeyondBackup() {
+    return schedule.age().toMillis() - status().getAgeMs();
   }
 
   /// Compacts the log while the archive's disk hangs.
