@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
 
 /// Copies the state in a snapshot record by record, without its history, which holds deleted and
 /// overwritten values.
@@ -28,6 +29,16 @@ public final class StateCopy {
   /// Otherwise anyone with a backup could impersonate an administrator of the running cluster.
   /// Another state machine's state is copied as it is.
   public static void forBackup(InputStream from, OutputStream to) throws IOException {
+    copy(from, to, UnaryOperator.identity());
+  }
+
+  /// Like [#forBackup], but the new secret cannot be derived from the old one.
+  public static void withRandomSecret(InputStream from, OutputStream to) throws IOException {
+    copy(from, to, rules -> TokenSecrets.withSecret(rules, TokenSecrets.random()));
+  }
+
+  private static void copy(InputStream from, OutputStream to, UnaryOperator<byte[]> editRules)
+      throws IOException {
     InputStream buffered = new BufferedInputStream(from);
     Optional<StateHeader> found = peek(buffered);
     if (found.isEmpty()) {
@@ -39,7 +50,8 @@ public final class StateCopy {
     var out = new StateOutput(to, header.revision(), header.time(), List.copyOf(in.leases()));
     while (in.next()) {
       if (in.keyLength() == AccessRules.KEY.length()) {
-        byte[] value = rulesForBackup(in, header);
+        byte[] rules = editRules.apply(Arrays.copyOf(in.content(), in.valueLength()));
+        byte[] value = rulesForBackup(rules, header.revision());
         out.add(value, 0, 0, value.length, in.create(), in.mod(), in.version(), in.deadline());
       } else {
         record(in, out);

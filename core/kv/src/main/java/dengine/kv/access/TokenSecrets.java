@@ -5,12 +5,15 @@ import dengine.kv.command.LogCommand;
 import dengine.kv.encoding.EncodedCommand;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.security.SecureRandom;
 
 /// Replaces the secret that signs tokens in the commands that change the access rules.
 ///
 /// Such a command holds all old and new rules. A copy of it must not reveal the secret. A backup
 /// has another one, so the unchanged command would also fail to swap the rules in that backup.
 public final class TokenSecrets {
+  private static final int SECRET_BYTES = 32;
+
   private TokenSecrets() {}
 
   /// The command with a placeholder for each secret.
@@ -36,7 +39,14 @@ public final class TokenSecrets {
     return out.toByteArray();
   }
 
-  private static byte[] withSecret(byte[] encoded, byte[] secret) {
+  /// A new secret.
+  public static byte[] random() {
+    byte[] secret = new byte[SECRET_BYTES];
+    new SecureRandom().nextBytes(secret);
+    return secret;
+  }
+
+  static byte[] withSecret(byte[] encoded, byte[] secret) {
     try {
       AccessRules rules = RulesCodec.decode(encoded);
       return RulesCodec.encode(rules.tokenKey().length == 0 ? rules : rules.withTokenKey(secret));

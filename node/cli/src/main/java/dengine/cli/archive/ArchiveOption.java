@@ -12,6 +12,7 @@ import dengine.operations.archive.Target;
 import dengine.storage.Disk;
 import dengine.storage.SnapshotFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -110,17 +111,24 @@ public final class ArchiveOption {
             file ->
                 context.report(
                     "warning: ignoring " + archive.pathOf(file) + ", which is an incomplete copy"));
+    if (plan.obstacle().isEmpty() && plan.files().isEmpty()) {
+      context.report(
+          "no file in "
+              + archive.path()
+              + " continues this backup yet, so it reaches only its own revision, "
+              + start);
+    }
     return plan;
   }
 
-  /// Describes how far a backup reaches; empty if it has no archive. A problem of the archive is
+  /// Describes how far a backup reaches; empty if nothing is archived. A problem of the archive is
   /// only a warning, because the backup itself can still be restored.
   public Map<String, @Nullable Object> reach(
       Path file, SnapshotFile backup, CommandContext context) {
     Map<String, @Nullable Object> facts = Json.object();
     try {
       Optional<Archive> archive = find(file);
-      if (archive.isPresent()) {
+      if (archive.isPresent() && !archive.get().files().isEmpty()) {
         facts.put("archive", archive.get().path().toString());
         ReplayPlan plan = plan(archive.get(), baseOf(backup), new Target.Latest(), context);
         facts.put("reaches_revision", plan.revision());
@@ -129,6 +137,8 @@ public final class ArchiveOption {
       }
     } catch (IOException unreadable) {
       facts.put("archive_problem", "cannot read the archive: " + PathCheck.text(unreadable));
+    } catch (UncheckedIOException unreadable) {
+      facts.put("archive_problem", "cannot read the archive: " + unreadable.getMessage());
     }
     if (facts.get("archive_problem") instanceof String problem) {
       context.report("warning: " + problem);

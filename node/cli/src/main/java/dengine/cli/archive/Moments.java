@@ -1,6 +1,8 @@
 package dengine.cli.archive;
 
 import dengine.cli.context.CommandException;
+import dengine.operations.archive.Mark;
+import dengine.operations.archive.ReplayPlan;
 import dengine.operations.archive.Target;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -48,7 +50,7 @@ public record Moments(ZoneId zone, Instant now) {
   /// Alone, or in the name of a backup or of an archive's file.
   private static final Pattern COMPACT =
       Pattern.compile(
-          "^(?:.*/)?(?:dengine-)?(\\d{4})(\\d\\d)(\\d\\d)T(\\d\\d)(\\d\\d)(\\d\\d)(.*?)"
+          "^(?:.*[/\\\\])?(?:dengine-)?(\\d{4})(\\d\\d)(\\d\\d)T(\\d\\d)(\\d\\d)(\\d\\d)(.*?)"
               + "(?:(?<=Z)-.*)?$");
 
   /// The output of `date`.
@@ -86,6 +88,18 @@ public record Moments(ZoneId zone, Instant now) {
 
   public String format(Instant time) {
     return FORMAT.format(time.atZone(zone));
+  }
+
+  /// The last known time up to the end of a plan. Reports if later writes are included.
+  public Instant reached(ReplayPlan.Base backup, ReplayPlan plan, Consumer<String> report) {
+    Mark mark =
+        plan.mark().orElseGet(() -> new Mark(backup.point().position().index(), backup.created()));
+    if (mark.revision() < plan.revision()) {
+      report.accept(
+          "the state at revision %s is later than %s, which is the time of revision %s"
+              .formatted(plan.revision(), format(mark.time()), mark.revision()));
+    }
+    return mark.time();
   }
 
   /// Parses the value of an option.

@@ -9,6 +9,7 @@ import dengine.operations.archive.Target;
 import dengine.storage.Disk;
 import dengine.storage.SnapshotFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -44,6 +45,8 @@ public record Refusals(ArchiveOption archives, Target target, Moments moments) {
           case Target.Revision(long revision) -> "revision " + revision;
           case Target.Time(Instant time) -> moments.format(time);
         };
+    // Later times may work, if this one is merely undated.
+    String lastOrEarlier = target instanceof Target.Time ? "closest earlier" : "last";
     Stream<Candidate> siblings =
         candidatesIn(backup.resolveSibling("")).stream()
             .filter(it -> it.base.clusterId() == base.clusterId() && !it.file.equals(backup));
@@ -53,7 +56,7 @@ public record Refusals(ArchiveOption archives, Target target, Moments moments) {
             .formatted(
                 wanted,
                 plan.obstacle().orElseThrow(),
-                isTooNew(base) ? "first" : "last",
+                isTooNew(base) ? "first" : lastOrEarlier,
                 plan.revision(),
                 plan.mark()
                     .map(it -> " (by time, --until " + moments.format(it.time()) + ")")
@@ -67,7 +70,7 @@ public record Refusals(ArchiveOption archives, Target target, Moments moments) {
   private static boolean goesBeyond(Candidate other, ReplayPlan plan) {
     try {
       return other.archive.files().stream().anyMatch(file -> file.lastIndex() > plan.revision());
-    } catch (IOException unreadable) {
+    } catch (IOException | UncheckedIOException unreadable) {
       return false;
     }
   }
@@ -94,7 +97,7 @@ public record Refusals(ArchiveOption archives, Target target, Moments moments) {
   private boolean reachesTarget(Candidate backup) {
     try {
       return ReplayPlan.of(backup.archive, backup.base, target, _ -> {}).obstacle().isEmpty();
-    } catch (IOException unreadable) {
+    } catch (IOException | UncheckedIOException unreadable) {
       return false;
     }
   }
@@ -105,7 +108,7 @@ public record Refusals(ArchiveOption archives, Target target, Moments moments) {
       return all.filter(file -> file.toString().endsWith(".snap") && Files.isRegularFile(file))
           .flatMap(file -> candidate(file).stream())
           .toList();
-    } catch (IOException unreadable) {
+    } catch (IOException | UncheckedIOException unreadable) {
       return List.of();
     }
   }
@@ -113,7 +116,7 @@ public record Refusals(ArchiveOption archives, Target target, Moments moments) {
   private Optional<Candidate> candidate(Path file) {
     try (SnapshotFile backup = SnapshotFile.open(Disk.system(), file)) {
       return archives.find(file).map(it -> new Candidate(file, ArchiveOption.baseOf(backup), it));
-    } catch (IOException | StorageException unreadable) {
+    } catch (IOException | UncheckedIOException | StorageException unreadable) {
       return Optional.empty();
     }
   }

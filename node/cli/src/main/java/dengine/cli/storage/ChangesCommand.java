@@ -9,7 +9,6 @@ import dengine.cli.context.CommandException;
 import dengine.cli.context.TemporaryFile;
 import dengine.cli.output.Encoding;
 import dengine.kv.rows.RowBatch;
-import dengine.operations.archive.Mark;
 import dengine.operations.archive.ReplayPlan;
 import dengine.operations.archive.Target;
 import dengine.operations.tools.RowChanges;
@@ -82,7 +81,7 @@ final class ChangesCommand extends ArchiveCommand {
               .formatted(
                   lines.count() == 1 ? "1 change" : lines.count() + " changes",
                   plan.revision(),
-                  moments.format(plan.mark().map(Mark::time).orElse(base.created())),
+                  moments.format(moments.reached(base, plan, context::report)),
                   moments.zone()));
     }
   }

@@ -2,12 +2,12 @@ package dengine.cli.storage;
 
 import dengine.cli.archive.ArchiveOption;
 import dengine.cli.archive.Moments;
+import dengine.cli.archive.NewerData;
 import dengine.cli.archive.Refusals;
 import dengine.cli.context.InputFiles;
 import dengine.cli.output.Json;
 import dengine.cli.output.OutputOption;
 import dengine.kv.watch.ChangeRecorder;
-import dengine.operations.archive.Mark;
 import dengine.operations.archive.ReplayPlan;
 import dengine.operations.archive.Target;
 import dengine.storage.SnapshotFile;
@@ -75,15 +75,17 @@ final class ReplayCommand extends ArchiveCommand {
       context.report(
           "replaying %s from revision %s to %s"
               .formatted(plan.archive().path(), base.point().position().index(), plan.revision()));
-      Instant time = plan.mark().map(Mark::time).orElse(base.created());
+      Instant time = moments.reached(base, plan, context::report);
       try (var state = new ReplayedStore(BackupFile.partOf(to), ChangeRecorder.NOBODY, context)) {
         state.run(backup, plan, content -> state.apply(content, plan.revision()));
-        var header = new SnapshotHeader(base.clusterId(), state.point(), time.toEpochMilli());
+        var header =
+            new SnapshotHeader(base.clusterId(), state.exportedPoint(), time.toEpochMilli());
         var out = new SnapshotOutputStream(header, result::append, () -> {});
         state.export(out);
         var _ = out.finish();
       }
       result.publish();
+      new NewerData(base, target, plan.revision()).warningsFor(source).forEach(context::report);
       return Json.object(
           "revision", plan.revision(),
           "time", moments.format(time),

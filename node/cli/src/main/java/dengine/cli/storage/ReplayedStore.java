@@ -8,11 +8,11 @@ import dengine.engine.spi.StateMachine;
 import dengine.kv.access.GuardedStore;
 import dengine.kv.access.StateCopy;
 import dengine.kv.watch.ChangeRecorder;
-import java.nio.channels.Channels;
 import dengine.operations.archive.ArchiveContent;
 import dengine.operations.archive.ArchiveFile;
 import dengine.operations.archive.ArchiveReplay;
 import dengine.operations.archive.ReplayPlan;
+import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import dengine.storage.SnapshotFile;
 import java.io.Closeable;
@@ -22,16 +22,20 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A backup to which archived entries are applied. An archive's size does not tell how much data it
 /// leaves, so the state moves from memory to disk when it has to. Not thread-safe.
 final class ReplayedStore implements Closeable {
+
+  private static final int MAX_SKIPPED_TERMS = 1_000_000;
 
   private final Path scratch;
   private final ChangeRecorder changes;
@@ -90,10 +94,25 @@ final class ReplayedStore implements Closeable {
     replay = new ArchiveReplay(store, point, watched(state, "loaded"));
   }
 
+  /// The point for the header of an export. Restored members compare only index, term and time, so
+  /// a random secret needs a random term: members with different secrets must not form a cluster.
+  SnapshotPoint exportedPoint() {
+    SnapshotPoint point = point();
+    if (store().rules().tokenKey().length == 0) {
+      return point;
+    }
+    long term = point.position().term() + ThreadLocalRandom.current().nextInt(1, MAX_SKIPPED_TERMS);
+    return new SnapshotPoint(
+        new Position(point.position().index(), term),
+        point.time(),
+        point.membership(),
+        point.membershipIndex());
+  }
+
   /// Writes the state as a backup holds it. The store cannot be used afterwards.
   void export(OutputStream out) throws IOException {
     try (InputStream state = unload()) {
-      StateCopy.forBackup(watched(state, "wrote"), out);
+      StateCopy.withRandomSecret(watched(state, "wrote"), out);
     }
   }
 

@@ -48,6 +48,7 @@ final class MomentsTest {
         "20270103T130500Z",
         "20270103T080500-0500",
         "backups/dengine-20270103T130500Z-node1-00000000000000ab.snap",
+        "C:\\backups\\dengine-20270103T130500Z-node1-00000000000000ab.snap",
         "20270103T130500.000Z-17-200.arc",
         "Sun Jan  3 13:05:00 UTC 2027",
         "15m ago",
@@ -66,7 +67,8 @@ final class MomentsTest {
 
     assertThat(reports)
         .containsExactly(
-            "--until yesterday 12:05 am is 2027-01-02T00:05:00.000+01:00 (time zone Europe/Berlin)",
+            "--until yesterday 12:05 am is 2027-01-02T00:05:00.000+01:00"
+                + " (time zone Europe/Berlin)",
             "--until 14:05 utc is 2027-01-03T14:05:00.000Z (time zone UTC),"
                 + " which is in the future");
   }

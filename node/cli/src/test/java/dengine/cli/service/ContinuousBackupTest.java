@@ -10,6 +10,7 @@ import dengine.embedded.EmbeddedEngine;
 import dengine.kv.Command;
 import dengine.kv.StateInput;
 import dengine.kv.access.TokenSecrets;
+import dengine.operations.archive.Archive;
 import dengine.raft.SnapshotPoint;
 import dengine.storage.Disk;
 import dengine.storage.SnapshotFile;
@@ -64,6 +65,7 @@ final class ContinuousBackupTest {
       ShopNodes.eventually(() -> run("replay", backup, "--until=" + revision, replayed + ""));
 
       assertThat(recordsOf(replayed)).isEqualTo(recordsOf(saved));
+      assertReplaysDiffer(saved, Path.of(backup), revision);
       assertThat(run("changes", backup).replaceAll("\"revision\":\\d+,\"time\":[^,]+,", ""))
           .isEqualTo(
               """
@@ -74,6 +76,27 @@ final class ContinuousBackupTest {
               {"key":"permitted","value":"v"}
               """);
     }
+  }
+
+  /// Members compare their positions before they form a cluster.
+  private void assertReplaysDiffer(Path saved, Path scheduled, long revision) throws IOException {
+    Path archive = Archive.beside(Disk.system(), scheduled).orElseThrow().path();
+    List<Path> files = List.of(saved, directory.resolve("a.snap"), directory.resolve("b.snap"));
+    List<Object> positionsAndRules = new ArrayList<>();
+    for (Path path : files) {
+      if (!path.equals(saved)) {
+        run("replay", saved + "", "--archive=" + archive, "--until=" + revision, path + "");
+      }
+      try (SnapshotFile file = SnapshotFile.open(Disk.system(), path);
+          InputStream state = file.stream()) {
+        SnapshotPoint point = file.snapshot().point();
+        var in = new StateInput(state, revision, point.time());
+        assertThat(in.next()).isTrue();
+        positionsAndRules.add(point.position());
+        positionsAndRules.add(Bytes.wrap(Arrays.copyOf(in.content(), in.valueLength())));
+      }
+    }
+    assertThat(positionsAndRules).doesNotHaveDuplicates();
   }
 
   private void write(ShopNodes nodes) throws IOException {
@@ -121,13 +144,14 @@ final class ContinuousBackupTest {
     }
   }
 
-  /// Everything but the secret that signs tokens, which differs between backups.
+  /// Everything but the term and the secret that signs tokens, which a replay chooses at random.
   private static List<Object> recordsOf(Path backup) throws IOException {
     try (SnapshotFile file = SnapshotFile.open(Disk.system(), backup);
         InputStream state = file.stream()) {
       SnapshotPoint point = file.snapshot().point();
       var in = new StateInput(state, point.position().index(), point.time());
-      List<Object> all = new ArrayList<>(List.of(file.clusterId(), point, in.hasHistory()));
+      List<Object> all = new ArrayList<>(List.of(file.clusterId(), point.time(), in.hasHistory()));
+      all.addAll(List.of(point.position().index(), point.membership(), point.membershipIndex()));
       in.leases().forEach(lease -> all.add(lease.digest()));
       while (in.next()) {
         byte[] content = Arrays.copyOf(in.content(), in.keyLength() + in.valueLength());

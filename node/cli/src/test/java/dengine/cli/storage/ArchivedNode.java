@@ -31,7 +31,7 @@ final class ArchivedNode {
 
   private static final Instant START = Instant.parse("2025-01-03T14:00:00Z");
   private static final String OWNER = "node1-00000000000000ab";
-  private static final long CLUSTER = 7;
+  static final long CLUSTER = 7;
 
   final Archive archive;
   final Path backup;
@@ -42,16 +42,20 @@ final class ArchivedNode {
     archive = Archive.in(Disk.system(), directory, OWNER);
     Files.createDirectories(archive.path());
     backup = backupAt(0);
+    writeBackup(backup, CLUSTER, 1);
+    add(0);
+  }
+
+  static void writeBackup(Path backup, long cluster, long revision) throws IOException {
     var members = Membership.of(1).withVersion(new ClusterVersion(3, RowSpace.ID_VERSION));
-    var point = new SnapshotPoint(new Position(1, 1), 0, members, 0);
+    var point = new SnapshotPoint(new Position(revision, 1), 0, members, 0);
     try (BackupFile file = BackupFile.create(backup)) {
-      var header = new SnapshotHeader(CLUSTER, point, START.toEpochMilli());
+      var header = new SnapshotHeader(cluster, point, START.toEpochMilli());
       var out = new SnapshotOutputStream(header, file::append, () -> {});
-      new StateOutput(out, 1, 0).finish();
+      new StateOutput(out, revision, 0).finish();
       var _ = out.finish();
       file.publish();
     }
-    add(0);
   }
 
   Path backupAt(int second) {

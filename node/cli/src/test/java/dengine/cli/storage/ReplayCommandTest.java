@@ -194,6 +194,56 @@ final class ReplayCommandTest {
     assertThat(shell.err).contains(advice);
   }
 
+  @Test
+  void aBackupAfterItsArchiveReachesItselfAndIsRecommended() throws IOException {
+    Path later = node.backupAt(30);
+    ArchivedNode.writeBackup(later, ArchivedNode.CLUSTER, 9);
+
+    assertThat(replay(node.backup, "4")).isZero();
+    assertThat(shell.err).doesNotContain("warning", "later than");
+    assertValue("4");
+    assertThat(replay(node.backup, "latest")).isZero();
+    assertThat(shell.err).contains(later + " goes up to revision 9");
+    assertValue("5");
+    assertThat(shell.run("snapshot", "verify", later.toString())).isZero();
+    assertThat(shell.err).contains("only its own revision").doesNotContain("warning");
+    assertThat(replay(later, "latest")).isZero();
+    assertThat(shell.err).contains("only its own revision").doesNotContain("warning");
+  }
+
+  @Test
+  void anEmptyArchiveFailsAReplayButNotAVerification() throws IOException {
+    PortableFiles.deleteTree(node.archive.path());
+    Files.createDirectory(node.archive.path());
+
+    assertThat(verify()).doesNotContain("archive");
+    assertThat(shell.err).isEmpty();
+    assertThat(replay(node.backup, "latest")).isEqualTo(74);
+  }
+
+  @Test
+  void aLongerArchiveAndAnotherClusterCauseWarnings() throws IOException {
+    Path other = Files.createDirectory(backups.resolve("log-node2-00000000000000cd"));
+    Files.move(newest, other.resolve(newest.getFileName()));
+    ArchivedNode.writeBackup(backups.resolve("old.snap"), ArchivedNode.CLUSTER + 1, 900);
+    Files.writeString(backups.resolve("junk.snap"), "junk");
+
+    assertThat(replay(node.backup, "latest")).isZero();
+
+    assertThat(shell.err)
+        .contains(other + " goes up to revision 5", "old.snap is of another cluster");
+  }
+
+  @Test
+  void undatedRevisionsAreExplained() throws IOException {
+    node.add(3600, put("k", "6"), put("k", "7"));
+
+    assertThat(replay(node.backup, "2025-01-03 15:30")).isEqualTo(74);
+    assertThat(shell.err).contains("closest earlier moment");
+    assertThat(replay(node.backup, "6")).isZero();
+    assertThat(shell.err).contains("revision 6 is later than 2025-01-03T15:00:15");
+  }
+
   /// The archive is small, but its 200 MiB of data exceed the heap.
   private ChildProcess startLargeReplay() throws IOException {
     String value = "v".repeat(1 << 16);

@@ -9,13 +9,11 @@ import dengine.raft.Membership;
 import dengine.raft.SnapshotPoint;
 import java.io.IOException;
 import java.io.InputStream;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.function.Consumer;
 
 /// Restores a backup into a store, and applies archived entries to it. Not thread-safe.
 public final class ArchiveReplay {
-  private static final int SECRET_BYTES = 32;
   private static final int BATCH_ENTRIES = 1024;
 
   private final LogReplay replay;
@@ -31,13 +29,7 @@ public final class ArchiveReplay {
     this.replay = new LogReplay(store, backup.membership().version());
     replay.restore(backup, state);
     byte[] stored = store.rules().tokenKey();
-    this.secret = stored.length > 0 ? stored : randomSecret();
-  }
-
-  private static byte[] randomSecret() {
-    byte[] secret = new byte[SECRET_BYTES];
-    new SecureRandom().nextBytes(secret);
-    return secret;
+    this.secret = stored.length > 0 ? stored : TokenSecrets.random();
   }
 
   /// Where the store is, with the cluster's members at that index.

@@ -56,25 +56,30 @@ final class ReplayPlanner {
         }
         progress.accept(file);
       }
+      unfinished = incomplete;
+      if (chain.isEmpty() && !endBeforeBackup(files)) {
+        return stoppedBy("no file in " + archive.path() + " continues this backup");
+      }
     } catch (ArchiveContent.Corrupt corrupt) {
       return stoppedBy(corrupt.getMessage() + "; use another copy, or another node's backup");
-    }
-    unfinished = incomplete;
-    if (chain.isEmpty()) {
-      return stoppedBy("no file in " + archive.path() + " continues this backup");
     }
     return target instanceof Target.Latest
         ? endAt(end.index(), null)
         : stoppedBy("the archive ends before that");
   }
 
+  /// A backup is often published, or copied, before the file that has its last entry.
+  private boolean endBeforeBackup(List<ArchiveFile> files) throws IOException {
+    return !files.isEmpty()
+        && files.stream().allMatch(file -> file.lastIndex() < start.index())
+        && archive.read(files.getLast()).isOf(backup.clusterId(), backup.point().membership());
+  }
+
   /// The position of the file with which the way begins; the size if there is none.
   ///
   /// After disks were reverted, several histories may share the backup's entry, even within a
-  // series.
-  /// The backup's own history was archived around the time of its creation. So this searches
-  // forward
-  /// from that time, and then backward.
+  /// series. The backup's own history was archived around the time of its creation. So this
+  /// searches forward from that time, and then backward.
   private int firstOf(List<ArchiveFile> files) throws IOException {
     int older = (int) files.stream().filter(it -> it.time().isBefore(backup.created())).count();
     for (int step = 0; step < files.size(); step++) {

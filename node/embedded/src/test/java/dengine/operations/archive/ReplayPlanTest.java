@@ -188,6 +188,26 @@ final class ReplayPlanTest {
     }
   }
 
+  @Test
+  void aBackupAfterAllFilesOfItsOwnClusterReachesItself() throws Exception {
+    assertStops(LATEST, 5, "continues this backup");
+    files.add(3, 3);
+    assertReaches(LATEST, 5);
+    assertStops(new Target.Revision(6), 5, "ends before that");
+
+    files.series = new Series(ScriptedArchive.CLUSTER + 1, 1, Instant.EPOCH);
+    files.add(4, 4);
+    assertStops(LATEST, 5, "continues this backup");
+  }
+
+  @Test
+  void aMissingFirstFileIsAGap() throws Exception {
+    files.add(3, 3);
+    Files.delete(files.archive.pathOf(addThree().getFirst()));
+
+    assertStops(LATEST, 5, "continues this backup");
+  }
+
   private List<ArchiveFile> addThree() throws IOException {
     return List.of(files.add(10, 10), files.add(20, 20), files.add(30, 30));
   }
