@@ -90,11 +90,12 @@ undo-release() {
   start-production backup.{directory=backups,continuous=true}
   await_backup backups 1
   save "$odd:o@old:1" bob:bob@old:2 cy:cy@old:3 ed:ed@old:6 zoe:zoe@old:4
+  RELEASED=$(date '+%F %T.%3N')
   save "$odd::1" bob::2 cy::3 di:di@new:5 ed::6 zoe:zoe@new:4
   save zoe::40
   revision=$(dengine put release fixed -o json | jq .revision)
   await 120 "the archive to have the damage" logged archived backups 1 "$revision"
-  export BACKUP FIXED
+  export BACKUP RELEASED FIXED
   BACKUP=$(compgen -G 'backups/dengine-*-node1-*.snap') FIXED=$(date '+%F %T.%3N')
   save bob:bob@new:2 cy::30 flo:flo@new:7
   logged dengine service delete site users ed || fail "cannot delete a user"
