@@ -52,10 +52,15 @@ public final class LogArchiver {
   /// How the archive is doing.
   ///
   /// @param series that of the last file that this process has published; null before the first
+  /// @param file that file
   /// @param markedAt the monotonic time of the newest mark that this process has published
   /// @param failure why the last attempt has failed; empty if a file was published since
   public record Status(
-      @Nullable Series series, OptionalLong markedAt, String failure, long failures) {}
+      @Nullable Series series,
+      @Nullable ArchiveFile file,
+      OptionalLong markedAt,
+      String failure,
+      long failures) {}
 
   private final Node node;
   private final Archive archive;
@@ -64,7 +69,7 @@ public final class LogArchiver {
   private final Runnable wake;
   private final Marks marks;
   private final Instant startedAt;
-  private volatile Status status = new Status(null, OptionalLong.empty(), "", 0);
+  private volatile Status status = new Status(null, null, OptionalLong.empty(), "", 0);
   private volatile CompletableFuture<?> hurriesUntil = CompletableFuture.completedFuture(null);
 
   /// Null after a start or a failure, until the place to continue is known.
@@ -273,7 +278,12 @@ public final class LogArchiver {
       LOG.log(Level.INFO, "event=archive-resumed node=" + node.id());
     }
     status =
-        new Status(series, markedAt.isPresent() ? markedAt : status.markedAt, "", status.failures);
+        new Status(
+            series,
+            published,
+            markedAt.isPresent() ? markedAt : status.markedAt,
+            "",
+            status.failures);
   }
 
   private void logStart(Series begun) {
@@ -342,7 +352,7 @@ public final class LogArchiver {
           "event=archive-failed node=%d directory=\"%s\" cause=\"%s\""
               .formatted(node.id(), archive.path(), why));
     }
-    status = new Status(status.series, status.markedAt, why, status.failures + 1);
+    status = new Status(status.series, status.file, status.markedAt, why, status.failures + 1);
     reset();
   }
 

@@ -15,6 +15,7 @@ import java.lang.System.Logger.Level;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -33,6 +34,10 @@ final class ContinuousBackup {
   /// @param nanos when it was begun, on the monotonic clock
   /// @param isOwn whether this process has taken it
   private record Base(SavedBackup backup, long nanos, boolean isOwn) {
+    boolean needs(ArchiveFile file) {
+      return file.lastIndex() >= backup.index() && file.time().isAfter(backup.begun());
+    }
+
     boolean isContinuedBy(Series series) {
       return backup.index() >= series.firstIndex() && (isOwn || !backup.predates(series));
     }
@@ -56,8 +61,8 @@ final class ContinuousBackup {
   /// Whether a file after the newest backup is missing or corrupt.
   private volatile boolean lacksFiles;
 
-  /// The files after the newest backup that the last search has found.
-  private Set<ArchiveFile> neededFiles = Set.of();
+  /// The files after the newest backup that were published, or that a search has found.
+  private Set<ArchiveFile> neededFiles = new HashSet<>();
 
   private long nextSearch = startNanos;
   private long nextGapBackup = startNanos;
@@ -121,7 +126,7 @@ final class ContinuousBackup {
     isGapCounted = false;
     restorableNanos = nanos;
     newest = new Base(backup, nanos, true);
-    neededFiles = Set.of();
+    neededFiles = new HashSet<>();
     lacksFiles = false;
   }
 
@@ -154,6 +159,7 @@ final class ContinuousBackup {
     if (base == null) {
       return;
     }
+    Optional.ofNullable(status.file()).filter(base::needs).ifPresent(neededFiles::add);
     // If the archive is gone too, a backup is of use only after the archiver has noticed that.
     if (Files.notExists(base.backup.file()) && (hasFailed || Files.exists(archive.path()))) {
       newest = null;
@@ -170,12 +176,11 @@ final class ContinuousBackup {
 
   /// The archiver notices only the loss of its last file.
   private void searchAfter(Base base) {
-    SavedBackup backup = base.backup;
     try {
       Set<ArchiveFile> found =
           archive.files().stream()
-              .filter(it -> it.lastIndex() >= backup.index() && it.time().isAfter(backup.begun()))
-              .collect(Collectors.toSet());
+              .filter(base::needs)
+              .collect(Collectors.toCollection(HashSet::new));
       if (!found.containsAll(neededFiles)) {
         restorableNanos = base.nanos;
         foundGap("files were deleted from " + archive.path());
