@@ -67,8 +67,7 @@ final class CloseDuringQueryTest {
     CountDownLatch busy = new CountDownLatch(1000);
     try (var engine = OneNode.start(directory, store, SERVICE)) {
       var notes = engine.service(SERVICE);
-      for (int i = 0; i < 6; i++) {
-        ReadPolicy policy = ReadPolicy.values()[i % ReadPolicy.values().length];
+      for (ReadPolicy policy : ReadPolicy.values()) {
         callers.add(
             new FutureTask<>(
                 () -> {

@@ -137,7 +137,7 @@ final class ChaosRun {
       return Optional.empty();
     }
     for (int pass = 0; pass < FOLLOWER_READ_PASSES; pass++) {
-      var unused = workload.readEverything(connection, CONVERGENCE_PATIENCE);
+      var _ = workload.readEverything(connection, CONVERGENCE_PATIENCE);
       long total = cluster.immediateReadIndexes().orElseThrow();
       if (total > before.getAsLong()) {
         System.out.println("chaos: the running nodes gave " + total + " immediate read indexes");

@@ -60,7 +60,8 @@ public record Refusals(ArchiveOption archives, Target target, Moments moments) {
                 plan.revision(),
                 plan.mark()
                     .map(it -> " (by time, --until " + moments.format(it.time()) + ")")
-                    .orElse(" (a revision)"),
+                    .orElse(
+                        " (a revision; the backup is from " + moments.format(base.created()) + ")"),
                 suggestion(
                     siblings.filter(
                         it -> !(target instanceof Target.Latest) || goesBeyond(it, plan)))));

@@ -62,7 +62,8 @@ public record Archive(Disk disk, Path path) {
   public ArchiveContent read(ArchiveFile file) throws IOException {
     try (Disk.File open = disk.openToRead(pathOf(file))) {
       if (open.size() != file.bytes()) {
-        throw new ArchiveContent.Corrupt("it has " + open.size() + " bytes", null);
+        throw new ArchiveContent.Corrupt(
+            "it has " + open.size() + " bytes instead of " + file.bytes(), null);
       }
       byte[] bytes = new byte[file.bytes()];
       var unused = open.read(ByteBuffer.wrap(bytes), 0);

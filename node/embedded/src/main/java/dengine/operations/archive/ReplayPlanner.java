@@ -128,7 +128,7 @@ final class ReplayPlanner {
       return stoppedBy(
           "the archive has a gap or another history after revision %s, before %s;"
                   .formatted(end.index(), file.name())
-              + " use a later backup, or another node's");
+              + " copy any missing file again, or use a later backup or another node's");
     }
     series = content.series();
     end = content.last();

@@ -29,11 +29,6 @@ public final class ImportCommand implements Callable<Integer> {
   /// The accounts that exist before the first import, for the transfers.
   private static final int BUSY_ROWS = 1000;
 
-  private static final String LINE =
-      """
-      {"table":"accounts","key":"%s","value":{"owner":"owner %s","balance":1}}\
-      """;
-
   @Mixin BenchOptions options = new BenchOptions();
 
   @Option(
@@ -140,9 +135,7 @@ public final class ImportCommand implements Callable<Integer> {
     Result measure(int inFlight) throws IOException {
       Files.write(
           file,
-          IntStream.range(rows, rows + options.keys())
-              .mapToObj(number -> LINE.formatted(Accounts.name(number), number))
-              .toList());
+          IntStream.range(rows, rows + options.keys()).mapToObj(ImportCommand::line).toList());
       rows += options.keys();
       Result result = inFlight == 0 ? new Result(importFile(), Double.NaN) : underLoad(inFlight);
       String count = nodes.order("count");
@@ -192,5 +185,12 @@ public final class ImportCommand implements Callable<Integer> {
     public void close() {
       nodes.close();
     }
+  }
+
+  private static String line(int number) {
+    return """
+      {"table":"accounts","key":"%s","value":{"owner":"owner %s","balance":1}}\
+      """
+        .formatted(Accounts.name(number), number);
   }
 }

@@ -13,8 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /// Gives each node of another workload a [SimulatedArchive]. In the end, every member's archive
-// must
-/// have caught up.
+/// must have caught up.
 public final class ArchivedWorkload implements SystemUnderTest.Workload {
   private static final long PATIENCE = 60_000 * MILLI;
 

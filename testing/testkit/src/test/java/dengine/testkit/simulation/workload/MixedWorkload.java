@@ -27,8 +27,7 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /// Changes users, leases, keys, rows, timers and an index, during an upgrade from cluster version
-// 3.6.
-/// It checks nothing by itself.
+/// 3.6. It checks nothing by itself.
 public final class MixedWorkload implements SystemUnderTest.Workload {
   record Seats(Table<Integer, String> holders) {}
 
@@ -105,7 +104,7 @@ public final class MixedWorkload implements SystemUnderTest.Workload {
   }
 
   private byte[] anyCommand(KeyValueStore store) {
-    long lease = 1 + random.nextInt(3);
+    long lease = 1L + random.nextInt(3);
     Bytes key = Bytes.of("key-" + random.nextInt(8));
     ByteBuffer value = ByteBuffer.allocate(random.nextInt(8));
     // Whether such a write is permitted depends on the users at its revision.

@@ -35,8 +35,7 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /// The backups and the archive of one data disk. They are on a disk of their own, which fails,
-// fills
-/// up, hangs and loses power. Each backup is replayed before it is rotated out.
+/// fills up, hangs and loses power. Each backup is replayed before it is rotated out.
 final class SimulatedArchive {
   private static final int RETAINED = 2;
   private static final LogArchiver.Intervals INTERVALS =
