@@ -22,6 +22,7 @@ import java.util.zip.GZIPOutputStream;
 /// thread-safe.
 public final class ArchiveWriter implements Closeable {
   private static final int BUFFER_BYTES = 1 << 16;
+  private static final int SAMPLE_BYTES = 256 << 10;
 
   private final Archive archive;
   private final Path part;
@@ -38,6 +39,18 @@ public final class ArchiveWriter implements Closeable {
     FastGzip(OutputStream target) throws IOException {
       super(target, BUFFER_BYTES);
       def.setLevel(Deflater.BEST_SPEED);
+    }
+
+    /// Data that hardly shrinks takes the longest to compress, so the rest of such a file is stored
+    /// as it is.
+    @Override
+    @SuppressWarnings("UnsynchronizedOverridesSynchronized") // one thread owns the stream
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      super.write(bytes, offset, length);
+      if (def.getBytesRead() >= SAMPLE_BYTES
+          && def.getBytesWritten() > def.getBytesRead() / 4 * 3) {
+        def.setLevel(Deflater.NO_COMPRESSION);
+      }
     }
   }
 

@@ -13,6 +13,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Random;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +62,25 @@ final class ArchiveFormatTest {
       byte[] part = Arrays.copyOf(whole, length);
       assertThatThrownBy(() -> ArchiveContent.decode(part))
           .isInstanceOf(ArchiveContent.Corrupt.class);
+    }
+  }
+
+  @Test
+  void aFileThatStopsCompressingIsReadBack(@TempDir Path directory) throws IOException {
+    byte[] noise = new byte[1 << 20];
+    new Random(1).nextBytes(noise);
+    List<Entry> entries =
+        List.of(
+            new Entry(6, 3, 60, Entry.Kind.COMMAND, noise),
+            new Entry(7, 3, 70, Entry.Kind.COMMAND, new byte[noise.length]));
+    var archive = new Archive(Disk.system(), directory);
+
+    try (var writer = new ArchiveWriter(archive, CONTENT.series(), CONTENT.after())) {
+      writer.add(entries);
+      ArchiveFile file = writer.publish(List.of(), Instant.EPOCH);
+
+      assertThat(file.bytes()).isGreaterThan(noise.length * 3 / 2);
+      assertThat(archive.read(file).entries()).isEqualTo(entries);
     }
   }
 
