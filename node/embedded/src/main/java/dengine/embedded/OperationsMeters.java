@@ -6,7 +6,6 @@ import dengine.operations.Operations;
 import dengine.operations.RequestLatency;
 import dengine.operations.backup.ScheduledBackups;
 import dengine.operations.http.HttpLoad;
-import dengine.proto.v1.ArchiveStatus;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.util.Locale;
@@ -117,14 +116,14 @@ final class OperationsMeters {
         SECONDS,
         "age of the newest moment that the backups and the archive can restore,"
             + " or the uptime if there is none; 0 without `backup.continuous`",
-        schedule -> schedule.archiveStatus().map(ArchiveStatus::getAgeMs).orElse(0L) / 1e3);
+        schedule -> schedule.archiveAge().toMillis() / 1e3);
     backups.counter(
         "dengine.backup.archive.failures",
         "failed attempts to write the archive",
-        schedule -> schedule.archiveStatus().map(ArchiveStatus::getFailures).orElse(0L));
+        ScheduledBackups::archiveFailures);
     backups.counter(
         "dengine.backup.archive.gaps",
         "gaps in the archive that have required a new backup",
-        schedule -> schedule.archiveStatus().map(ArchiveStatus::getGaps).orElse(0L));
+        ScheduledBackups::archiveGaps);
   }
 }

@@ -21,14 +21,15 @@ import java.util.stream.Stream;
 /// Looks beside a backup for signs that the operator has picked the wrong one. Whatever cannot be
 /// read is ignored, because the replay does not need it.
 ///
+/// @param own the archive of the replay, which may have grown meanwhile
 /// @param reached the revision at which the replay ends
-public record NewerData(ReplayPlan.Base base, Target target, long reached) {
+public record NewerData(ReplayPlan.Base base, Archive own, Target target, long reached) {
 
   private record Found(Path path, long revision, boolean isSameCluster) {
     String warning() {
       String text =
           isSameCluster
-              ? "%s goes up to revision %s; to include those writes, use that node's newest backup"
+              ? "%s goes up to revision %s; to include those writes, replay that node's newest backup"
               : "%s is of another cluster, at the higher revision %s; if nodes were restarted with"
                   + " empty disks, your data may be there instead";
       return "warning: " + text.formatted(path, revision);
@@ -61,7 +62,9 @@ public record NewerData(ReplayPlan.Base base, Target target, long reached) {
       if (name.endsWith(".snap") && Files.isRegularFile(path)) {
         return Optional.of(inspectBackup(path));
       }
-      return name.startsWith("log-node") ? inspectArchive(path) : Optional.empty();
+      return name.startsWith("log-node") && !Files.isSameFile(path, own.path())
+          ? inspectArchive(path)
+          : Optional.empty();
     } catch (IOException | UncheckedIOException | StorageException unreadable) {
       return Optional.empty();
     }
@@ -93,7 +96,7 @@ public record NewerData(ReplayPlan.Base base, Target target, long reached) {
   }
 
   private boolean isSameCluster(long clusterId, long identity) {
-    long own = base.point().membership().identity();
-    return clusterId == base.clusterId() && (identity == own || identity == 0 || own == 0);
+    long ours = base.point().membership().identity();
+    return clusterId == base.clusterId() && (identity == ours || identity == 0 || ours == 0);
   }
 }

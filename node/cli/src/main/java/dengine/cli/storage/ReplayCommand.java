@@ -85,7 +85,9 @@ final class ReplayCommand extends ArchiveCommand {
         var _ = out.finish();
       }
       result.publish();
-      new NewerData(base, target, plan.revision()).warningsFor(source).forEach(context::report);
+      new NewerData(base, plan.archive(), target, plan.revision())
+          .warningsFor(source)
+          .forEach(context::report);
       return Json.object(
           "revision", plan.revision(),
           "time", moments.format(time),

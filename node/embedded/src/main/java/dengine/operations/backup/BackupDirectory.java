@@ -200,18 +200,18 @@ record BackupDirectory(Path path, String owner, ToLongFunction<Path> freeBytes) 
     }
   }
 
-  /// Applies retention without a new backup, and keeps the newest intact one of each kind. Does
-  /// nothing after the clock was set back, because the names do not tell then which one that is.
+  /// Applies retention without a new backup, if the newest one of each kind is intact and not dated
+  /// in the future. A read error may pass, so it is no reason to prefer an older one.
   void retainExisting(int count, Instant now) throws IOException {
-    Optional<Instant> scheduled = newestVerified(now);
-    if (scheduled.isEmpty()
-        || Stream.concat(newestFirst().stream(), afterGaps().newestFirst().stream())
-            .anyMatch(now::isBefore)) {
-      return;
+    Optional<Instant> scheduled = newestFirst().stream().findFirst();
+    Optional<Instant> afterGap = afterGaps().newestFirst().stream().findFirst();
+    if (scheduled.isPresent()
+        && scheduled.equals(newestVerified(now))
+        && afterGap.equals(afterGaps().newestVerified(now))) {
+      Instant newest = scheduled.get();
+      retain(count, newest);
+      retainAfterGaps(count, afterGap.filter(newest::isBefore).orElse(newest));
     }
-    Instant newest = scheduled.get();
-    retain(count, newest);
-    retainAfterGaps(count, afterGaps().newestVerified(now).filter(newest::isBefore).orElse(newest));
   }
 
   private static Comparator<Instant> byAge(Instant latest) {

@@ -107,7 +107,13 @@ final class ContinuousBackup {
             .map(directory.afterGaps()::read)
             .orElseGet(() -> directory.read(scheduled));
     ReplayPlan plan = backup.planToLatest(archive);
-    plan.obstacle().ifPresent(this::foundGap);
+    if (archive.files().stream().anyMatch(file -> nanosAt(file.time()) - startNanos < 0)) {
+      plan.obstacle().ifPresent(this::foundGap);
+    } else {
+      // Continuous backup has just been turned on, so it needs a backup, but has had no gap.
+      lacksFiles = plan.obstacle().isPresent();
+      isGapCounted = true;
+    }
     Optional<Instant> marked = plan.mark().map(Mark::time).filter(Instant.now()::isAfter);
     restorableNanos = nanosAt(marked.filter(backup.begun()::isBefore).orElse(backup.begun()));
     newest = new Base(backup, nanosAt(backup.begun()), false);

@@ -109,6 +109,19 @@ public final class ScheduledBackups implements AutoCloseable {
     return continuous.map(ContinuousBackup::status);
   }
 
+  /// The age of the newest moment that can be restored; zero without `backup.continuous`.
+  public Duration archiveAge() {
+    return Duration.ofMillis(archiveStatus().map(ArchiveStatus::getAgeMs).orElse(0L));
+  }
+
+  public long archiveFailures() {
+    return archiveStatus().map(ArchiveStatus::getFailures).orElse(0L);
+  }
+
+  public long archiveGaps() {
+    return archiveStatus().map(ArchiveStatus::getGaps).orElse(0L);
+  }
+
   /// The part of the node's status that describes its backups.
   public StatusResponse status() {
     BackupStatus.Builder backup =

@@ -231,14 +231,30 @@ final class ContinuousBackupTest {
     stopSchedule.run();
     List<Path> before = backups().stream().sorted().toList();
     ArchiveFile oldest = archive().files().getFirst();
+    byte[] intact = Files.readAllBytes(before.getLast());
     Files.writeString(before.getLast(), "corrupt");
 
     freeBytes = 0;
     startSchedule(continuous().set("backup.interval", "1s").set("backup.retain", "1"));
-    until(() -> schedule.failures() > 0);
+    until(() -> schedule.failures() > 1);
+    assertThat(backups()).as("while the newest is unreadable").hasSameElementsAs(before);
+    Files.write(before.getLast(), intact);
 
-    assertThat(backups()).containsExactly(before.get(before.size() - 2));
-    assertThat(archive().files()).doesNotContain(oldest);
+    until(() -> backups().size() == 1 && !archive().files().contains(oldest));
+    assertThat(backups()).containsExactly(before.getLast());
+  }
+
+  @Test
+  @Tag("medium")
+  void turningItOnCausesABackupButIsNoGap() throws IOException {
+    startNode(continuous().set("backup.continuous", "false"));
+    until(() -> backups().size() == 1);
+    stop();
+
+    start(continuous());
+
+    assertThat(backups()).hasSize(2);
+    assertThat(status().getGaps()).isZero();
   }
 
   @Test

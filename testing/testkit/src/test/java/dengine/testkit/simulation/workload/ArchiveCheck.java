@@ -143,7 +143,7 @@ final class ArchiveCheck {
           throw new Violation(
               "the replay to %s has a later write: %s".formatted(time, plan.mark()));
         }
-        cluster.coverage().hit("replay to a time");
+        cluster.coverage().hitIf(plan.revision() > backup.index(), "replay to a time");
       }
     }
   }
