@@ -29,7 +29,7 @@ public record NewerData(ReplayPlan.Base base, Archive own, Target target, long r
     String warning() {
       String text =
           isSameCluster
-              ? "%s goes up to revision %s; to include those writes, replay that node's newest backup"
+              ? "%s goes up to revision %s; to include those writes, use that node's newest backup"
               : "%s is of another cluster, at the higher revision %s; if nodes were restarted with"
                   + " empty disks, your data may be there instead";
       return "warning: " + text.formatted(path, revision);
