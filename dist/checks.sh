@@ -44,7 +44,7 @@ copy_sources() {
 # The directories of the modules that a release contains, below the current directory.
 published_modules() {
   local pom
-  for pom in {core,node,sdk,testing}/*/pom.xml; do
+  for pom in */*/pom.xml; do
     grep -q '<maven.deploy.skip>true' "$pom" || dirname "$pom"
   done
 }
