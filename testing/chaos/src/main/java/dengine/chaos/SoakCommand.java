@@ -4,6 +4,7 @@ import dengine.api.DEngineException;
 import dengine.chaos.cluster.Await;
 import dengine.chaos.cluster.ProcessCluster;
 import dengine.chaos.http.Observations;
+import dengine.chaos.soak.ArchiveCheck;
 import dengine.chaos.soak.BacklogCycles;
 import dengine.chaos.soak.HttpVisitors;
 import dengine.chaos.soak.LogChecks;
@@ -34,9 +35,10 @@ import picocli.CommandLine.Option;
     description = {
       "Keys, locks, watches, indexes, HTTP callers and a queue that fills the quota, "
           + "for minutes or hours, with clients that come and go, "
-          + "frequent snapshots, leader changes and new certificates.",
-      "Fails if a node's heap, native memory, threads, open files or disk space keep growing, "
-          + "or if an acknowledged write is lost."
+          + "frequent snapshots, continuous backup, leader changes and new certificates.",
+      "Fails if a node's heap, native memory, threads, open files, disk space or backups "
+          + "keep growing, if an acknowledged write is lost, "
+          + "or if a replay of the archive differs from the final state."
     })
 final class SoakCommand implements Callable<Integer> {
 
@@ -180,6 +182,7 @@ final class SoakCommand implements Callable<Integer> {
       visitors.mismatch().ifPresent(failures::add);
       var logs = new LogChecks(cluster::events, changes, FOOTPRINTS, System.out::println);
       failures.addAll(logs.failures());
+      failures.addAll(ArchiveCheck.failures(cluster));
       return report();
     }
 
@@ -199,7 +202,7 @@ final class SoakCommand implements Callable<Integer> {
         long term = term();
         TimeUnit.SECONDS.sleep(changeEvery);
         elections += term() - term;
-        cluster.disturb(client.admin());
+        cluster.disturb(client);
         changes++;
         if (PARTS * (end - System.nanoTime())
                 < (PARTS - 1 - part) * TimeUnit.SECONDS.toNanos(seconds)

@@ -288,9 +288,15 @@ public final class ProcessCluster implements ClusterUnderTest {
   }
 
   private Launcher commandFor(String endpoints, String... arguments) {
+    return offlineCommand(
+        Stream.concat(Stream.of(arguments), Stream.of("--endpoints", endpoints))
+            .toArray(String[]::new));
+  }
+
+  /// Describes a run of the command `dengine` without endpoints.
+  public Launcher offlineCommand(String... arguments) {
     List<String> command = new ArrayList<>(List.of(setup.launcher().toString()));
     command.addAll(List.of(arguments));
-    command.addAll(List.of("--endpoints", endpoints));
     return Launcher.program(command)
         .environment("DENGINE_OPTS", NodeNames.jvmOption(directory.resolve("hosts")));
   }
@@ -363,6 +369,11 @@ public final class ProcessCluster implements ClusterUnderTest {
 
   private Path config(int node) {
     return directory.resolve("node-" + node + ".toml");
+  }
+
+  /// The directory with the files of all nodes.
+  public Path directory() {
+    return directory;
   }
 
   /// The data directory of a node.

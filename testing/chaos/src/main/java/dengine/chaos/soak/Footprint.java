@@ -19,7 +19,7 @@ final class Footprint {
   private Footprint() {}
 
   /// The heap must be of a fixed size and touched in advance, so that all of it is resident.
-  static Map<Resource, Long> measure(EmbeddedEngine engine) throws IOException {
+  static Map<Resource, Long> measure(EmbeddedEngine engine, Path backups) throws IOException {
     System.gc();
     MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
     long live =
@@ -36,7 +36,10 @@ final class Footprint {
     try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
       used.put(Resource.FILES, open.count());
     }
-    used.put(Resource.DISK, bytesIn(engine.config().dataDir().toFile()) >> 10);
+    used.put(
+        Resource.DISK,
+        filesIn(engine.config().dataDir().toFile()).mapToLong(File::length).sum() >> 10);
+    used.put(Resource.BACKUP_FILES, filesIn(backups.toFile()).count());
     return used;
   }
 
@@ -49,10 +52,8 @@ final class Footprint {
   }
 
   /// Unlike `Files.walk`, this ignores files that are deleted meanwhile.
-  private static long bytesIn(File file) {
+  private static Stream<File> filesIn(File file) {
     File[] children = file.listFiles();
-    return children == null
-        ? file.length()
-        : Stream.of(children).mapToLong(Footprint::bytesIn).sum();
+    return children == null ? Stream.of(file) : Stream.of(children).flatMap(Footprint::filesIn);
   }
 }

@@ -16,7 +16,7 @@ final class InjectedLeak {
   private final List<Object> kept = new ArrayList<>();
 
   /// Loses a tenth of the noise that the test permits, or one unit.
-  void grow(Resource resource, EmbeddedEngine engine) throws IOException {
+  void grow(Resource resource, EmbeddedEngine engine, Path backups) throws IOException {
     int bytes = (int) (resource.noise() << 10) / 10;
     String name = "leak-" + engine.nodeId() + "-" + kept.size();
     kept.add(
@@ -29,6 +29,8 @@ final class InjectedLeak {
               Thread.ofPlatform().daemon().start(() -> new CompletableFuture<>().join());
           case FILES -> FileChannel.open(Path.of("/dev/null"));
           case DISK -> Files.write(engine.config().dataDir().resolve(name), new byte[bytes]);
+          case BACKUP_FILES ->
+              Files.write(Files.createDirectories(backups).resolve(name), new byte[0]);
         });
   }
 }

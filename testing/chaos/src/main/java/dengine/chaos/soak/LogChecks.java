@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Judges a soak test by its nodes' logs: whether a resource keeps growing, and whether the nodes
-/// did enough work for a leak to show.
+/// Judges a soak test by its nodes' logs: whether a resource keeps growing, whether backups kept
+/// working, and whether the nodes did enough work for a leak to show.
 ///
 /// @param changes the number of planned leader changes
 /// @param footprints the number of footprints that each node was asked to log
@@ -17,6 +17,10 @@ public record LogChecks(Logs logs, long changes, int footprints, Consumer<String
   /// Each of the steady nodes must log these, at least once for every two leader changes.
   private static final List<String> REQUIRED_EVENTS =
       List.of("snapshot-taken", "certificates-renewed");
+
+  /// The steady nodes must not log these.
+  private static final List<String> FORBIDDEN_EVENTS =
+      List.of("backup-failed", "backup-cleanup-failed", "archive-failed", "archive-gap");
 
   /// The logs of the nodes.
   public interface Logs {
@@ -46,6 +50,16 @@ public record LogChecks(Logs logs, long changes, int footprints, Consumer<String
       if (2L * count < changes) {
         failures.add("node " + node + " logged " + event + " only " + count + " times");
       }
+    }
+    for (String event : FORBIDDEN_EVENTS) {
+      logs.events(node, event).stream()
+          .findFirst()
+          .ifPresent(line -> failures.add("node " + node + " logged " + event + ": " + line));
+    }
+    int backups = logs.events(node, "backup-saved").size();
+    summary.append(" backup-saved=").append(backups);
+    if (backups <= SoakCluster.RETAINED_BACKUPS) {
+      failures.add("node " + node + " saved too few backups to rotate them");
     }
     List<String> lines = logs.events(node, SoakNode.FOOTPRINT);
     if (lines.size() < footprints * 9 / 10) {

@@ -15,7 +15,10 @@ public enum Resource {
   /// File descriptors, including sockets.
   FILES("", 12),
   /// The size of the data directory.
-  DISK("KiB", 16 << 10);
+  DISK("KiB", 16 << 10),
+  /// The number of backups and archive files. Unlike their size, it does not depend on how fast the
+  /// machine currently is.
+  BACKUP_FILES("", 20);
 
   private final String unit;
   private final long noise;

@@ -40,8 +40,10 @@ public final class SoakNode {
     TimeZone.setDefault(TimeZone.getTimeZone(ZoneOffset.UTC));
     Duration interval = Duration.ofMillis(Long.parseLong(arguments[2]));
     Duration retention = MIN_RETENTION.plus(interval.multipliedBy(RETENTION_INTERVALS));
+    ServerConfig config = ServerConfig.load(Path.of(arguments[0]));
+    Path backups = config.backupDirectory().orElseThrow();
     EmbeddedEngine engine =
-        EmbeddedEngine.builder(ServerConfig.load(Path.of(arguments[0])))
+        EmbeddedEngine.builder(config)
             .storageOptions(StorageOptions.DEFAULT.withSegmentBytes(SEGMENT_BYTES))
             .service(Visits.SERVICE)
             .service(Tallies.SERVICE.idempotencyKeyRetention(retention))
@@ -50,21 +52,25 @@ public final class SoakNode {
             .start();
     engine.service(Visits.SERVICE).consume("ignore", _ -> {});
     List<Resource> leaks = Stream.of(arguments).skip(3).map(Resource::valueOf).toList();
-    Thread.ofPlatform().daemon().name("footprint").start(() -> report(engine, interval, leaks));
+    Thread.ofPlatform()
+        .daemon()
+        .name("footprint")
+        .start(() -> report(engine, backups, interval, leaks));
     engine.runUntilShutdown();
   }
 
-  private static void report(EmbeddedEngine engine, Duration interval, List<Resource> leaks) {
+  private static void report(
+      EmbeddedEngine engine, Path backups, Duration interval, List<Resource> leaks) {
     InjectedLeak leak = new InjectedLeak();
     try {
       for (long due = System.nanoTime(); ; ) {
         due += interval.toNanos();
         Thread.sleep(Duration.ofNanos(due - System.nanoTime()));
         for (Resource resource : leaks) {
-          leak.grow(resource, engine);
+          leak.grow(resource, engine, backups);
         }
         StringBuilder line = new StringBuilder("node=" + engine.nodeId() + " event=" + FOOTPRINT);
-        Footprint.measure(engine)
+        Footprint.measure(engine, backups)
             .forEach(
                 (resource, used) ->
                     line.append(' ').append(resource.label()).append('=').append(used));

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class LogChecksTest {
 
@@ -30,11 +31,13 @@ final class LogChecksTest {
               5,
               "snapshot-fetched",
               1,
+              "backup-saved",
+              11,
               SoakNode.FOOTPRINT,
               108));
 
   private List<String> failures() throws IOException {
-    LogChecks.Logs logs = (_, event) -> Collections.nCopies(counts.get(event), LINE);
+    LogChecks.Logs logs = (_, event) -> Collections.nCopies(counts.getOrDefault(event, 0), LINE);
     return new LogChecks(logs, 10, 120, _ -> {}).failures();
   }
 
@@ -48,11 +51,21 @@ final class LogChecksTest {
     "snapshot-taken, logged snapshot-taken only 4 times",
     "certificates-renewed, logged certificates-renewed only 4 times",
     "snapshot-fetched, never needed a snapshot",
+    "backup-saved, saved too few backups to rotate them",
     SoakNode.FOOTPRINT + ", reported only 107 footprints"
   })
   void aRunWithTooFewEventsFails(String event, String failure) throws IOException {
     counts.merge(event, -1, Integer::sum);
 
     assertThat(failures()).isNotEmpty().allMatch(found -> found.endsWith(failure));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"backup-failed", "backup-cleanup-failed", "archive-failed", "archive-gap"})
+  void aRunWithAFailedBackupOrAGapFails(String event) throws IOException {
+    counts.put(event, 1);
+
+    assertThat(failures()).isNotEmpty().allMatch(found -> found.contains("logged " + event));
   }
 }
