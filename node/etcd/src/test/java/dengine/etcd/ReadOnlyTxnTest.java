@@ -3,6 +3,7 @@ package dengine.etcd;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
@@ -20,7 +21,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +50,8 @@ final class ReadOnlyTxnTest {
     first = EmbeddedEngine.start(EngineConfig.of(1, members, directory.resolve("1")));
     second = EmbeddedEngine.start(EngineConfig.of(2, members, directory.resolve("2")));
     server = EtcdServer.start(first, "127.0.0.1:0");
-    first.waitReady(Duration.ofSeconds(30));
+    // Knowing the leader is not enough: a new node serves remote clients once it has caught up.
+    await().until(first.client()::hasCaughtUp);
     channel = NettyChannelBuilder.forTarget(server.address()).usePlaintext().build();
     kv = KVGrpc.newBlockingStub(channel);
     var unused = kv.txn(WRITE_BOTH);
