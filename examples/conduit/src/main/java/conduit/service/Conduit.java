@@ -1,0 +1,58 @@
+package conduit.service;
+
+import conduit.service.Articles.Article;
+import conduit.service.Articles.Favorite;
+import conduit.service.Comments.Comment;
+import conduit.service.Comments.CommentKey;
+import conduit.service.Profiles.Follow;
+import conduit.service.Users.User;
+import dengine.machine.Cell;
+import dengine.machine.Service;
+import dengine.machine.Table;
+
+/// All of the application's data. Each of the other classes in this package has the rows, commands,
+/// queries and handlers of one feature.
+///
+/// Commands run one at a time, and each takes effect completely or not at all. A handler can
+/// therefore check a rule and then write without a lock, and can throw after it has written.
+///
+/// @param tagUses the number of articles that have each tag
+public record Conduit(
+    Table<Long, User> users,
+    Table<Follow, Boolean> follows,
+    Table<Long, Article> articles,
+    Table<Favorite, Boolean> favorites,
+    Table<String, Long> tagUses,
+    Table<CommentKey, Comment> comments,
+    Cell<Long> lastCommentId) {
+
+  /// The name identifies the stored data, so it must never change.
+  public static final Service<Conduit, Notification> SERVICE =
+      Service.transactional("conduit", Conduit.class, Notification.class)
+          .forbidOutsideWrites()
+          // Users and their profiles
+          .index(Users.BY_USERNAME, Users.BY_EMAIL)
+          .command(Users.Register.class, Users::register)
+          .command(Users.UpdateAccount.class, Users::update)
+          .timer(Users.Remind.class, Users::remind)
+          .query(Users.GetAccount.class, Users::get)
+          .query(Users.FindLogin.class, Users::findLogin)
+          .command(Profiles.SetFollowing.class, Profiles::setFollowing)
+          .query(Profiles.GetProfile.class, Profiles::get)
+          // Articles
+          .index(Articles.BY_SLUG, Articles.BY_AUTHOR, Articles.BY_TAG, Articles.FANS)
+          .command(Articles.Publish.class, Articles::publish)
+          .command(Articles.EditArticle.class, Articles::edit)
+          .command(Articles.SetFavorite.class, Articles::setFavorite)
+          .action(Articles.DeleteArticle.class, Articles::delete)
+          .timer(Articles.DeleteDependents.class, Articles::deleteDependents)
+          .query(Articles.GetArticle.class, Articles::get)
+          .query(Listings.Search.class, Listings::search)
+          .query(Listings.Feed.class, Listings::feed)
+          // Tags and comments
+          .index(Tags.BY_USES)
+          .query(Tags.PopularTags.class, Tags::popular)
+          .command(Comments.AddComment.class, Comments::add)
+          .action(Comments.DeleteComment.class, Comments::delete)
+          .query(Comments.ListComments.class, Comments::list);
+}
