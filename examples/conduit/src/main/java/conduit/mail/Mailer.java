@@ -1,26 +1,27 @@
 package conduit.mail;
 
 import conduit.service.Conduit;
-import conduit.service.Notification;
-import conduit.service.Notification.NewComment;
-import conduit.service.Notification.Reminder;
-import conduit.service.Notification.Welcome;
+import conduit.service.Mail;
+import conduit.service.Mail.NewComment;
+import conduit.service.Mail.Reminder;
+import conduit.service.Mail.Topic;
+import conduit.service.Mail.Welcome;
+import conduit.service.Outbox.FindRecipient;
+import conduit.service.Outbox.Postpone;
 import conduit.service.Users.Account;
-import conduit.service.Users.GetAccount;
 import dengine.embedded.EmbeddedService;
 import jakarta.mail.MessagingException;
-import jakarta.mail.SendFailedException;
 import jakarta.mail.internet.AddressException;
 import jakarta.mail.internet.InternetAddress;
 import jakarta.mail.internet.MimeMessage;
-import java.util.Arrays;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
-import org.springframework.mail.MailSendException;
+import org.springframework.mail.MailException;
 import org.springframework.mail.javamail.JavaMailSender;
 import org.springframework.mail.javamail.MimeMessageHelper;
 import org.springframework.stereotype.Component;
@@ -28,7 +29,7 @@ import org.springframework.stereotype.Component;
 /// Sends an email for each of the service's events.
 ///
 /// Every instance starts this consumer, but only the leader runs it. If it throws, for example
-/// while the mail server is down, it gets the same event again and all later events wait.
+/// because a command has timed out, it gets the same event again and all later events wait.
 @Component
 @ConditionalOnBooleanProperty(name = "conduit.mail.enabled", matchIfMissing = true)
 final class Mailer implements ApplicationRunner {
@@ -37,12 +38,12 @@ final class Mailer implements ApplicationRunner {
 
   private record Letter(String subject, String text) {}
 
-  private final EmbeddedService<Conduit, Notification> conduit;
+  private final EmbeddedService<Conduit, Mail> conduit;
   private final JavaMailSender smtp;
   private final InternetAddress sender;
 
   Mailer(
-      EmbeddedService<Conduit, Notification> conduit,
+      EmbeddedService<Conduit, Mail> conduit,
       JavaMailSender smtp,
       @Value("${conduit.mail.sender}") String sender)
       throws AddressException {
@@ -56,27 +57,28 @@ final class Mailer implements ApplicationRunner {
     conduit.consumeWithIds("mail", (event, id) -> deliver(event.value(), id));
   }
 
-  private void deliver(Notification notification, String eventId) throws MessagingException {
-    Account recipient = conduit.query(new GetAccount(notification.recipient()));
+  private void deliver(Mail mail, String eventId) {
+    Optional<Account> recipient = conduit.query(new FindRecipient(mail.recipient()));
+    if (recipient.isEmpty()) {
+      return; // an operator has deleted the user
+    }
     try {
-      smtp.send(message(recipient, letterFor(notification), eventId));
-    } catch (MailSendException failure) {
-      if (!isUndeliverable(failure)) {
-        throw failure;
+      smtp.send(message(recipient.get(), letterAbout(mail.topic()), eventId));
+    } catch (MailException | MessagingException failure) {
+      if (conduit.submit(new Postpone(eventId, mail))) {
+        LOG.warn("Postponed a mail to user {}: {}", mail.recipient(), failure.getMessage());
+      } else {
+        LOG.error("Gave up on a mail to user {}", mail.recipient(), failure);
       }
-      // A retry would fail too, and would hold up everybody else's mail.
-      LOG.warn("Dropped event {}: user {} has an invalid address", eventId, recipient.id());
     }
   }
 
-  private static Letter letterFor(Notification notification) {
-    return switch (notification) {
-      case Welcome unused -> new Letter("Welcome to Conduit", "Your account is ready.");
-      case Reminder unused -> new Letter("Share what you know", "Publish your first article.");
-      case NewComment comment ->
-          new Letter(
-              "A new comment on your article",
-              "%s has commented on \"%s\".".formatted(comment.commenter(), comment.title()));
+  private static Letter letterAbout(Topic topic) {
+    return switch (topic) {
+      case Welcome() -> new Letter("Welcome to Conduit", "Your account is ready.");
+      case Reminder() -> new Letter("Share what you know", "Publish your first article.");
+      case NewComment(String commenter, String title) ->
+          new Letter("A new comment", commenter + " has commented on \"" + title + "\".");
     };
   }
 
@@ -88,18 +90,8 @@ final class Mailer implements ApplicationRunner {
     fields.setTo(recipient.email());
     fields.setSubject(letter.subject());
     fields.setText("Hello " + recipient.username() + ",\n\n" + letter.text() + "\n");
-    // A new leader may repeat an event. Many mailboxes discard a second message with the same id.
+    // A new leader may repeat an event. Some mail services discard a message whose id they know.
     message.setHeader("Message-ID", "<" + eventId + "." + sender.getAddress() + ">");
     return message;
-  }
-
-  /// Whether the server has permanently rejected the recipient.
-  private static boolean isUndeliverable(MailSendException failure) {
-    return Arrays.stream(failure.getMessageExceptions())
-        .anyMatch(
-            cause ->
-                cause instanceof SendFailedException rejected
-                    && rejected.getInvalidAddresses() != null
-                    && rejected.getInvalidAddresses().length > 0);
   }
 }

@@ -35,10 +35,23 @@ public final class Articles {
       String slug,
       String title,
       String description,
-      String body,
       List<String> tags,
       Instant createdAt,
-      Instant updatedAt) {}
+      Instant updatedAt) {
+
+    Article with(EditArticle changes, Instant now) {
+      String newTitle = Field.TITLE.updated(title, changes.title());
+      return new Article(
+          id,
+          author,
+          slugOf(newTitle, id),
+          newTitle,
+          Field.DESCRIPTION.updated(description, changes.description()),
+          changes.tags() == null ? tags : Tags.require(changes.tags()),
+          createdAt,
+          now);
+    }
+  }
 
   /// A key. `rowsWith(user)` finds a user's favorites, and [#FANS] finds those of an article.
   record Favorite(long user, long article) {}
@@ -81,7 +94,7 @@ public final class Articles {
 
   private Articles() {}
 
-  static ArticleView publish(Conduit state, Publish command, Context<Notification> context) {
+  static ArticleView publish(Conduit state, Publish command, Context<Mail> context) {
     long author = Users.authenticated(state, command.user()).id();
     long id = context.index();
     String title = Field.TITLE.require(command.title());
@@ -93,37 +106,27 @@ public final class Articles {
             slugOf(title, id),
             title,
             Field.DESCRIPTION.require(command.description()),
-            Field.ARTICLE_BODY.require(command.body()),
             Tags.require(command.tags()),
             now,
             now);
     state.articles().insert(id, article);
+    state.bodies().insert(id, Field.ARTICLE_BODY.require(command.body()));
     Tags.recount(state, List.of(), article.tags());
     Users.cancelReminder(author, context);
     return view(state, author, article);
   }
 
-  static ArticleView edit(Conduit state, EditArticle command, Context<Notification> context) {
+  static ArticleView edit(Conduit state, EditArticle command, Context<Mail> context) {
     Article old = ownedBy(state, command.user(), command.slug());
-    String title = Field.TITLE.updated(old.title(), command.title());
-    var article =
-        new Article(
-            old.id(),
-            old.author(),
-            slugOf(title, old.id()),
-            title,
-            Field.DESCRIPTION.updated(old.description(), command.description()),
-            Field.ARTICLE_BODY.updated(old.body(), command.body()),
-            command.tags() == null ? old.tags() : Tags.require(command.tags()),
-            old.createdAt(),
-            context.now());
-    state.articles().put(article.id(), article);
+    Article article = state.articles().update(old.id(), row -> row.with(command, context.now()));
+    if (command.body() != null) {
+      state.bodies().put(old.id(), Field.ARTICLE_BODY.require(command.body()));
+    }
     Tags.recount(state, old.tags(), article.tags());
     return view(state, command.user(), article);
   }
 
-  static ArticleView setFavorite(
-      Conduit state, SetFavorite command, Context<Notification> context) {
+  static ArticleView setFavorite(Conduit state, SetFavorite command, Context<Mail> context) {
     long user = Users.authenticated(state, command.user()).id();
     Article article = withSlug(state, command.slug());
     if (command.favorite()) {
@@ -135,16 +138,17 @@ public final class Articles {
   }
 
   /// The article disappears at once, so nobody can add a comment or a favorite during the cascade.
-  static void delete(Conduit state, DeleteArticle command, Context<Notification> context) {
+  static void delete(Conduit state, DeleteArticle command, Context<Mail> context) {
     Article article = ownedBy(state, command.user(), command.slug());
     state.articles().remove(article.id());
+    state.bodies().remove(article.id());
     Tags.recount(state, article.tags(), List.of());
     deleteDependents(state, new DeleteDependents(article.id()), context);
   }
 
   /// A popular article has more dependent rows than one command may delete. Each part commits
   /// together with the timer for the next one, so the cascade survives crashes.
-  static void deleteDependents(Conduit state, DeleteDependents job, Context<Notification> context) {
+  static void deleteDependents(Conduit state, DeleteDependents job, Context<Mail> context) {
     boolean finished =
         removeAll(state.comments(), state.comments().rowsWith(job.article()), context)
             && removeAll(state.favorites(), state.favorites().by(FANS, job.article()), context);
@@ -166,17 +170,25 @@ public final class Articles {
         .orElseThrow(() -> NOT_FOUND.of("article", "not found"));
   }
 
-  static ArticleView view(Conduit state, @Nullable Long viewer, Article article) {
+  static boolean isFavorite(Conduit state, @Nullable Long viewer, Article article) {
+    return viewer != null && state.favorites().contains(new Favorite(viewer, article.id()));
+  }
+
+  static long countFavorites(Conduit state, Article article) {
+    return state.favorites().by(FANS, article.id()).count();
+  }
+
+  private static ArticleView view(Conduit state, @Nullable Long viewer, Article article) {
     return new ArticleView(
         article.slug(),
         article.title(),
         article.description(),
-        article.body(),
+        state.bodies().get(article.id()).orElseThrow(),
         article.tags(),
         article.createdAt(),
         article.updatedAt(),
-        viewer != null && state.favorites().contains(new Favorite(viewer, article.id())),
-        state.favorites().by(FANS, article.id()).count(),
+        isFavorite(state, viewer, article),
+        countFavorites(state, article),
         Profiles.view(state, viewer, article.author()));
   }
 

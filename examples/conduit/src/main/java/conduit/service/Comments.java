@@ -4,7 +4,7 @@ import static conduit.service.Rejection.FORBIDDEN;
 import static conduit.service.Rejection.NOT_FOUND;
 
 import conduit.service.Articles.Article;
-import conduit.service.Notification.NewComment;
+import conduit.service.Mail.NewComment;
 import conduit.service.Profiles.Profile;
 import conduit.service.Users.User;
 import dengine.api.service.Command;
@@ -36,7 +36,7 @@ public final class Comments {
 
   private Comments() {}
 
-  static CommentView add(Conduit state, AddComment command, Context<Notification> context) {
+  static CommentView add(Conduit state, AddComment command, Context<Mail> context) {
     User author = Users.authenticated(state, command.user());
     Article article = Articles.withSlug(state, command.slug());
     String body = Field.COMMENT_BODY.require(command.body());
@@ -45,12 +45,13 @@ public final class Comments {
     var comment = new Comment(id, author.id(), body, context.now());
     state.comments().insert(new CommentKey(article.id(), id), comment);
     if (author.id() != article.author()) {
-      context.publish(new NewComment(article.author(), author.username(), article.title()));
+      context.publish(
+          Mail.to(article.author(), new NewComment(author.username(), article.title())));
     }
     return view(state, author.id(), comment);
   }
 
-  static void delete(Conduit state, DeleteComment command, Context<Notification> context) {
+  static void delete(Conduit state, DeleteComment command, Context<Mail> context) {
     var key = new CommentKey(Articles.withSlug(state, command.slug()).id(), command.id());
     Comment comment =
         state.comments().get(key).orElseThrow(() -> NOT_FOUND.of("comment", "not found"));

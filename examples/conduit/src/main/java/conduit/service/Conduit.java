@@ -10,25 +10,27 @@ import dengine.machine.Cell;
 import dengine.machine.Service;
 import dengine.machine.Table;
 
-/// All of the application's data. Each of the other classes in this package has the rows, commands,
-/// queries and handlers of one feature.
+/// All of the application's data, and the requests that it accepts. Each feature has a class, such
+/// as [Users], with its rows, commands, queries and handlers.
 ///
 /// Commands run one at a time, and each takes effect completely or not at all. A handler can
 /// therefore check a rule and then write without a lock, and can throw after it has written.
 ///
+/// @param bodies the text of each article, which is kept apart so that lists need not read it
 /// @param tagUses the number of articles that have each tag
 public record Conduit(
     Table<Long, User> users,
     Table<Follow, Boolean> follows,
     Table<Long, Article> articles,
+    Table<Long, String> bodies,
     Table<Favorite, Boolean> favorites,
     Table<String, Long> tagUses,
     Table<CommentKey, Comment> comments,
     Cell<Long> lastCommentId) {
 
   /// The name identifies the stored data, so it must never change.
-  public static final Service<Conduit, Notification> SERVICE =
-      Service.transactional("conduit", Conduit.class, Notification.class)
+  public static final Service<Conduit, Mail> SERVICE =
+      Service.transactional("conduit", Conduit.class, Mail.class)
           .forbidOutsideWrites()
           // Users and their profiles
           .index(Users.BY_USERNAME, Users.BY_EMAIL)
@@ -54,5 +56,9 @@ public record Conduit(
           .query(Tags.PopularTags.class, Tags::popular)
           .command(Comments.AddComment.class, Comments::add)
           .action(Comments.DeleteComment.class, Comments::delete)
-          .query(Comments.ListComments.class, Comments::list);
+          .query(Comments.ListComments.class, Comments::list)
+          // Mail
+          .command(Outbox.Postpone.class, Outbox::postpone)
+          .timer(Outbox.Resend.class, Outbox::resend)
+          .query(Outbox.FindRecipient.class, Outbox::findRecipient);
 }

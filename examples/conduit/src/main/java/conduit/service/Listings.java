@@ -1,7 +1,6 @@
 package conduit.service;
 
 import conduit.service.Articles.Article;
-import conduit.service.Articles.ArticleView;
 import conduit.service.Profiles.Profile;
 import conduit.service.Users.User;
 import dengine.api.service.Query;
@@ -19,7 +18,7 @@ public final class Listings {
 
   private static final Listing EMPTY = new Listing(List.of(), 0);
 
-  /// An [ArticleView] without the body.
+  /// An article in a list, which has no body.
   public record Summary(
       String slug,
       String title,
@@ -85,7 +84,7 @@ public final class Listings {
     return listing(state, query.viewer(), query.window().of(range.reversed()), range.count());
   }
 
-  /// Reads the candidates twice instead of collecting them, because they may not fit into memory.
+  /// Reads the candidates twice instead of collecting them, because they may not fit in memory.
   private static Listing filtered(
       Conduit state, Search query, Optional<Long> author, Supplier<Stream<Article>> candidates) {
     Supplier<Stream<Article>> matches =
@@ -113,16 +112,15 @@ public final class Listings {
   }
 
   private static Summary summary(Conduit state, @Nullable Long viewer, Article article) {
-    ArticleView view = Articles.view(state, viewer, article);
     return new Summary(
-        view.slug(),
-        view.title(),
-        view.description(),
-        view.tagList(),
-        view.createdAt(),
-        view.updatedAt(),
-        view.favorited(),
-        view.favoritesCount(),
-        view.author());
+        article.slug(),
+        article.title(),
+        article.description(),
+        article.tags(),
+        article.createdAt(),
+        article.updatedAt(),
+        Articles.isFavorite(state, viewer, article),
+        Articles.countFavorites(state, article),
+        Profiles.view(state, viewer, article.author()));
   }
 }

@@ -10,7 +10,7 @@ import dengine.machine.Context;
 import org.jspecify.annotations.Nullable;
 
 /// What users see of each other, and whom they follow. Here and in the other queries, `viewer` is
-/// the id of the user who asks, or null for an anonymous visitor.
+/// the id of the caller, or null for an anonymous visitor.
 public final class Profiles {
 
   /// Bounds the work of a feed, which reads from each followed author.
@@ -29,9 +29,12 @@ public final class Profiles {
 
   private Profiles() {}
 
-  static Profile setFollowing(Conduit state, SetFollowing command, Context<Notification> context) {
+  static Profile setFollowing(Conduit state, SetFollowing command, Context<Mail> context) {
     long follower = Users.authenticated(state, command.user()).id();
     long followed = named(state, command.username()).id();
+    if (followed == follower) {
+      throw INVALID.of("profile", "is your own");
+    }
     if (command.following()) {
       state.follows().put(new Follow(follower, followed), true);
       if (state.follows().rowsWith(follower).count() > MAX_FOLLOWED) {

@@ -1,5 +1,7 @@
 package conduit.service;
 
+import static java.util.Objects.requireNonNull;
+
 import dengine.api.service.CommandRejectedException;
 import java.util.Arrays;
 import java.util.Map;
@@ -24,7 +26,7 @@ public enum Rejection {
 
   /// The field or the resource that the exception's message is about.
   public static String subjectOf(CommandRejectedException rejected) {
-    return rejected.details().getOrDefault(SUBJECT, "request");
+    return requireNonNull(rejected.details().get(SUBJECT));
   }
 
   /// An exception to throw, as in `INVALID.of("title", "can't be blank")`.

@@ -15,7 +15,7 @@ public final class Tags {
   private static final int MAX_PER_ARTICLE = 20;
   private static final int MAX_POPULAR = 100;
 
-  /// The most used tags, in descending order of their use.
+  /// The most used tags, in descending order.
   public record PopularTags() implements Query<List<String>> {}
 
   private Tags() {}

@@ -4,9 +4,10 @@ import static conduit.service.Rejection.TAKEN;
 import static conduit.service.Rejection.UNAUTHENTICATED;
 import static java.util.Objects.requireNonNullElse;
 
-import conduit.service.Notification.Reminder;
-import conduit.service.Notification.Welcome;
+import conduit.service.Mail.Reminder;
+import conduit.service.Mail.Welcome;
 import dengine.api.service.Command;
+import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
 import dengine.api.service.UniqueIndexException;
 import dengine.machine.Context;
@@ -32,6 +33,16 @@ public final class Users {
       String passwordHash,
       @Nullable String bio,
       @Nullable String image) {
+
+    User with(UpdateAccount changes) {
+      return new User(
+          id,
+          Field.USERNAME.updated(username, changes.username()),
+          Field.EMAIL.updated(email, changes.email()),
+          requireNonNullElse(changes.passwordHash(), passwordHash),
+          Field.BIO.updatedOrCleared(bio, changes.bio()),
+          Field.IMAGE.updatedOrCleared(image, changes.image()));
+    }
 
     Account account() {
       return new Account(id, username, email, bio, image);
@@ -67,35 +78,32 @@ public final class Users {
 
   private Users() {}
 
-  static Account register(Conduit state, Register command, Context<Notification> context) {
-    // Unlike a counter, the index is never issued again, even after a backup has been restored.
-    // An old token can therefore never identify somebody else.
+  static Account register(Conduit state, Register command, Context<Mail> context) {
     long id = context.index();
     String username = Field.USERNAME.require(command.username());
     String email = Field.EMAIL.require(command.email());
     var user = new User(id, username, email, command.passwordHash(), null, null);
-    save(state, user);
-    context.publish(new Welcome(id));
+    try {
+      state.users().insert(id, user);
+    } catch (UniqueIndexException duplicate) {
+      throw taken(duplicate);
+    }
+    context.publish(Mail.to(id, new Welcome()));
     context.schedule(reminderId(id), REMINDER_DELAY, new Remind(id));
     return user.account();
   }
 
-  static Account update(Conduit state, UpdateAccount command, Context<Notification> context) {
-    User old = authenticated(state, command.user());
-    var user =
-        new User(
-            old.id(),
-            Field.USERNAME.updated(old.username(), command.username()),
-            Field.EMAIL.updated(old.email(), command.email()),
-            requireNonNullElse(command.passwordHash(), old.passwordHash()),
-            Field.BIO.updatedOrCleared(old.bio(), command.bio()),
-            Field.IMAGE.updatedOrCleared(old.image(), command.image()));
-    save(state, user);
-    return user.account();
+  static Account update(Conduit state, UpdateAccount command, Context<Mail> context) {
+    long id = authenticated(state, command.user()).id();
+    try {
+      return state.users().update(id, user -> user.with(command)).account();
+    } catch (UniqueIndexException duplicate) {
+      throw taken(duplicate);
+    }
   }
 
-  static void remind(Conduit state, Remind timer, Context<Notification> context) {
-    context.publish(new Reminder(timer.user()));
+  static void remind(Conduit state, Remind timer, Context<Mail> context) {
+    context.publish(Mail.to(timer.user(), new Reminder()));
   }
 
   static Account get(Conduit state, GetAccount query) {
@@ -120,7 +128,7 @@ public final class Users {
     return state.users().by(BY_USERNAME, username).first().map(Row::value);
   }
 
-  static void cancelReminder(long user, Context<Notification> context) {
+  static void cancelReminder(long user, Context<Mail> context) {
     context.cancel(reminderId(user));
   }
 
@@ -128,12 +136,8 @@ public final class Users {
     return "remind-" + user;
   }
 
-  private static void save(Conduit state, User user) {
-    try {
-      state.users().put(user.id(), user);
-    } catch (UniqueIndexException duplicate) {
-      String field = duplicate.index().equals(BY_EMAIL.name()) ? "email" : "username";
-      throw TAKEN.of(field, "has already been taken");
-    }
+  private static CommandRejectedException taken(UniqueIndexException duplicate) {
+    String field = duplicate.index().equals(BY_EMAIL.name()) ? "email" : "username";
+    return TAKEN.of(field, "has already been taken");
   }
 }

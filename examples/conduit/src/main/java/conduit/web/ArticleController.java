@@ -2,6 +2,7 @@ package conduit.web;
 
 import static com.fasterxml.jackson.annotation.Nulls.AS_EMPTY;
 import static com.fasterxml.jackson.annotation.Nulls.FAIL;
+import static org.springframework.http.MediaType.APPLICATION_JSON_VALUE;
 
 import com.fasterxml.jackson.annotation.JsonRootName;
 import com.fasterxml.jackson.annotation.JsonSetter;
@@ -14,7 +15,7 @@ import conduit.service.Articles.SetFavorite;
 import conduit.service.Listings.Feed;
 import conduit.service.Listings.Listing;
 import conduit.service.Listings.Search;
-import conduit.service.Notification;
+import conduit.service.Mail;
 import conduit.service.Tags.PopularTags;
 import conduit.service.Window;
 import dengine.api.service.ServiceClient;
@@ -34,10 +35,10 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/// Articles, with their favorites and tags. Any instance can serve any request: its client takes a
-/// command to the leader, and a query sees every write that was acknowledged before it began.
+/// Articles, with their favorites and tags. Any instance can serve any request: it forwards
+/// commands to the leader, and a query sees every write that was acknowledged before it began.
 @RestController
-@RequestMapping("/api")
+@RequestMapping(path = "/api", produces = APPLICATION_JSON_VALUE)
 final class ArticleController {
 
   @JsonRootName("article")
@@ -63,9 +64,9 @@ final class ArticleController {
     @Nullable List<String> tagList;
   }
 
-  private final ServiceClient<Notification> conduit;
+  private final ServiceClient<Mail> conduit;
 
-  ArticleController(ServiceClient<Notification> conduit) {
+  ArticleController(ServiceClient<Mail> conduit) {
     this.conduit = conduit;
   }
 

@@ -1,6 +1,7 @@
 package conduit.web;
 
 import static com.fasterxml.jackson.annotation.Nulls.AS_EMPTY;
+import static org.springframework.http.MediaType.APPLICATION_JSON_VALUE;
 
 import com.fasterxml.jackson.annotation.JsonRootName;
 import com.fasterxml.jackson.annotation.JsonSetter;
@@ -8,7 +9,7 @@ import conduit.service.Comments.AddComment;
 import conduit.service.Comments.CommentView;
 import conduit.service.Comments.DeleteComment;
 import conduit.service.Comments.ListComments;
-import conduit.service.Notification;
+import conduit.service.Mail;
 import conduit.service.Window;
 import dengine.api.service.ServiceClient;
 import java.util.List;
@@ -28,15 +29,15 @@ import org.springframework.web.bind.annotation.RestController;
 
 /// The comments on an article.
 @RestController
-@RequestMapping("/api/articles/{slug}/comments")
+@RequestMapping(path = "/api/articles/{slug}/comments", produces = APPLICATION_JSON_VALUE)
 final class CommentController {
 
   @JsonRootName("comment")
   record CommentForm(@JsonSetter(nulls = AS_EMPTY) String body) {}
 
-  private final ServiceClient<Notification> conduit;
+  private final ServiceClient<Mail> conduit;
 
-  CommentController(ServiceClient<Notification> conduit) {
+  CommentController(ServiceClient<Mail> conduit) {
     this.conduit = conduit;
   }
 

@@ -1,6 +1,9 @@
 package conduit.web;
 
 import conduit.service.Rejection;
+import dengine.api.ClosedException;
+import dengine.api.DEngineException;
+import dengine.api.EngineStoppedException;
 import dengine.api.OutcomeUnknownException;
 import dengine.api.RejectedException;
 import dengine.api.service.CommandRejectedException;
@@ -9,6 +12,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.http.HttpStatus;
+import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.converter.HttpMessageNotReadableException;
 import org.springframework.security.core.AuthenticationException;
@@ -41,8 +45,8 @@ final class ErrorResponses {
   }
 
   /// The request had no effect, for example because there is no leader or the cluster is full.
-  @ExceptionHandler
-  ResponseEntity<Errors> unavailable(RejectedException rejected) {
+  @ExceptionHandler({RejectedException.class, ClosedException.class, EngineStoppedException.class})
+  ResponseEntity<Errors> unavailable(DEngineException rejected) {
     LOG.warn("The cluster rejected a request: {}", rejected.getMessage());
     return error(HttpStatus.SERVICE_UNAVAILABLE, "request", "had no effect; try again later");
   }
@@ -76,6 +80,8 @@ final class ErrorResponses {
   }
 
   private static ResponseEntity<Errors> error(HttpStatus status, String subject, String problem) {
-    return ResponseEntity.status(status).body(new Errors(Map.of(subject, List.of(problem))));
+    return ResponseEntity.status(status)
+        .contentType(MediaType.APPLICATION_JSON)
+        .body(new Errors(Map.of(subject, List.of(problem))));
   }
 }

@@ -1,6 +1,8 @@
 package conduit.web;
 
-import conduit.service.Notification;
+import static org.springframework.http.MediaType.APPLICATION_JSON_VALUE;
+
+import conduit.service.Mail;
 import conduit.service.Profiles.GetProfile;
 import conduit.service.Profiles.Profile;
 import conduit.service.Profiles.SetFollowing;
@@ -17,12 +19,12 @@ import org.springframework.web.bind.annotation.RestController;
 
 /// Viewing and following other users.
 @RestController
-@RequestMapping("/api/profiles/{username}")
+@RequestMapping(path = "/api/profiles/{username}", produces = APPLICATION_JSON_VALUE)
 final class ProfileController {
 
-  private final ServiceClient<Notification> conduit;
+  private final ServiceClient<Mail> conduit;
 
-  ProfileController(ServiceClient<Notification> conduit) {
+  ProfileController(ServiceClient<Mail> conduit) {
     this.conduit = conduit;
   }
 

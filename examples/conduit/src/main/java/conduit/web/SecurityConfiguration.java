@@ -2,7 +2,9 @@ package conduit.web;
 
 import static java.util.Objects.requireNonNull;
 import static org.springframework.http.HttpMethod.GET;
+import static org.springframework.http.HttpMethod.HEAD;
 import static org.springframework.http.HttpMethod.POST;
+import static org.springframework.security.web.servlet.util.matcher.PathPatternRequestMatcher.pathPattern;
 
 import jakarta.servlet.DispatcherType;
 import jakarta.servlet.http.HttpServletRequest;
@@ -11,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.http.HttpHeaders;
 import org.springframework.security.authentication.AbstractAuthenticationToken;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
@@ -20,6 +21,7 @@ import org.springframework.security.config.http.SessionCreationPolicy;
 import org.springframework.security.oauth2.jwt.Jwt;
 import org.springframework.security.web.AuthenticationEntryPoint;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.util.matcher.RequestMatcher;
 import org.springframework.web.cors.CorsConfiguration;
 import org.springframework.web.servlet.HandlerExceptionResolver;
 
@@ -27,7 +29,10 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 @Configuration(proxyBeanMethods = false)
 class SecurityConfiguration {
 
-  private static final String SCHEME = "Token ";
+  private static final String[] PUBLIC = {"/api/articles/**", "/api/profiles/*", "/api/tags"};
+
+  /// Registration and login.
+  private static final RequestMatcher LOGIN = pathPattern(POST, "/api/users/**");
 
   @Bean
   SecurityFilterChain api(
@@ -37,10 +42,10 @@ class SecurityConfiguration {
     return http.authorizeHttpRequests(
             requests -> {
               requests.dispatcherTypeMatchers(DispatcherType.ERROR).permitAll();
-              requests.requestMatchers(POST, "/api/users", "/api/users/login").permitAll();
+              requests.requestMatchers(LOGIN).permitAll();
               requests.requestMatchers("/api/articles/feed").authenticated();
-              requests.requestMatchers(GET, "/api/articles/**", "/api/profiles/*").permitAll();
-              requests.requestMatchers(GET, "/api/tags").permitAll();
+              requests.requestMatchers(GET, PUBLIC).permitAll();
+              requests.requestMatchers(HEAD, PUBLIC).permitAll();
               requests.anyRequest().authenticated();
             })
         .oauth2ResourceServer(
@@ -58,12 +63,9 @@ class SecurityConfiguration {
         .build();
   }
 
-  /// The RealWorld API uses `Authorization: Token ...` instead of the usual `Bearer`.
+  /// An expired token must not keep its owner from logging in again.
   private static @Nullable String tokenOf(HttpServletRequest request) {
-    String header = request.getHeader(HttpHeaders.AUTHORIZATION);
-    return header != null && header.startsWith(SCHEME) && !header.equals(SCHEME)
-        ? header.substring(SCHEME.length())
-        : null;
+    return LOGIN.matches(request) ? null : Tokens.presentedIn(request).orElse(null);
   }
 
   private static AbstractAuthenticationToken userOf(Jwt token) {

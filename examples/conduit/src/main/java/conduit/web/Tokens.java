@@ -2,10 +2,13 @@ package conduit.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import javax.crypto.spec.SecretKeySpec;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.http.HttpHeaders;
 import org.springframework.security.oauth2.jwt.Jwt;
 import org.springframework.security.oauth2.jwt.JwtClaimsSet;
 import org.springframework.security.oauth2.jwt.JwtDecoder;
@@ -20,6 +23,7 @@ import org.springframework.stereotype.Component;
 @Component
 final class Tokens implements JwtDecoder {
 
+  private static final String SCHEME = "Token ";
   private static final Duration LIFETIME = Duration.ofDays(1);
   private static final int MIN_SECRET_LENGTH = 32;
 
@@ -35,6 +39,14 @@ final class Tokens implements JwtDecoder {
     var key = new SecretKeySpec(secret.getBytes(UTF_8), "HmacSHA256");
     encoder = NimbusJwtEncoder.withSecretKey(key).build();
     decoder = NimbusJwtDecoder.withSecretKey(key).build();
+  }
+
+  /// The RealWorld API uses `Authorization: Token ...` instead of the usual `Bearer`.
+  static Optional<String> presentedIn(HttpServletRequest request) {
+    return Optional.ofNullable(request.getHeader(HttpHeaders.AUTHORIZATION))
+        .filter(header -> header.startsWith(SCHEME))
+        .map(header -> header.substring(SCHEME.length()))
+        .filter(token -> !token.isBlank());
   }
 
   String issue(long user) {

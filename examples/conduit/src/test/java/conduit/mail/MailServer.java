@@ -12,17 +12,17 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.util.Queue;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
-/// Speaks just enough SMTP to accept a message, or to reject it with a reply that a test chooses.
+/// Speaks just enough SMTP to accept a message, or to reject its recipient.
 final class MailServer implements AutoCloseable {
 
   private final ServerSocket listener;
-  private final Queue<String> rejections = new ConcurrentLinkedQueue<>();
+  private final Map<String, Integer> rejectionsLeft = new ConcurrentHashMap<>();
   private final BlockingQueue<String> messages = new LinkedBlockingQueue<>();
 
   MailServer() {
@@ -38,8 +38,8 @@ final class MailServer implements AutoCloseable {
     return listener.getLocalPort();
   }
 
-  void rejectNextRecipient(String reply) {
-    rejections.add(reply);
+  void reject(String address, int times) {
+    rejectionsLeft.put("RCPT TO:<" + address + ">", times);
   }
 
   /// The headers and the text of the next message, or null if none arrives.
@@ -69,12 +69,12 @@ final class MailServer implements AutoCloseable {
   private void converse(BufferedReader in, PrintStream out) throws IOException {
     out.print("220 Ready\r\n");
     for (String command = in.readLine(); command != null; command = in.readLine()) {
-      String rejection = command.startsWith("RCPT") ? rejections.poll() : null;
+      boolean rejects = rejectionsLeft.merge(command, -1, Integer::sum) >= 0;
       if (command.equals("DATA")) {
         out.print("354 Continue\r\n");
         messages.add(in.lines().takeWhile(line -> !line.equals(".")).collect(joining("\n")));
       }
-      out.print((rejection == null ? "250 OK" : rejection) + "\r\n");
+      out.print(rejects ? "554 Rejected\r\n" : "250 OK\r\n");
     }
   }
 }

@@ -2,7 +2,7 @@ package conduit.mail;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import conduit.service.Notification;
+import conduit.service.Mail;
 import conduit.service.Users.Register;
 import dengine.api.service.ServiceClient;
 import org.junit.jupiter.api.AutoClose;
@@ -22,7 +22,7 @@ final class MailerTest {
 
   @AutoClose private static final MailServer SERVER = new MailServer();
 
-  @Autowired ServiceClient<Notification> conduit;
+  @Autowired ServiceClient<Mail> conduit;
 
   @DynamicPropertySource
   static void useMailServer(DynamicPropertyRegistry properties) {
@@ -30,8 +30,8 @@ final class MailerTest {
   }
 
   @Test
-  void aMessageIsRetriedAfterATemporaryFailure() throws InterruptedException {
-    SERVER.rejectNextRecipient("451 Try again later");
+  void aMessageIsResentAfterAFailure() throws InterruptedException {
+    SERVER.reject("ada@example.com", 1);
 
     register("ada");
 
@@ -42,7 +42,7 @@ final class MailerTest {
 
   @Test
   void anUndeliverableMessageDoesNotHoldUpTheNext() throws InterruptedException {
-    SERVER.rejectNextRecipient("550 No such user");
+    SERVER.reject("nobody@example.com", Integer.MAX_VALUE);
 
     register("nobody");
     register("bob");

@@ -11,7 +11,7 @@ import conduit.service.Comments.AddComment;
 import conduit.service.Comments.CommentView;
 import conduit.service.Comments.DeleteComment;
 import conduit.service.Comments.ListComments;
-import conduit.service.Notification.NewComment;
+import conduit.service.Mail.NewComment;
 import conduit.service.Tags.PopularTags;
 import java.time.Duration;
 import java.util.List;
@@ -42,6 +42,7 @@ final class ArticlesTest extends Site {
 
     ArticleView article = conduit.query(new GetArticle(bob, renamed));
     assertThat(renamed).startsWith("final-");
+    assertThat(article.body()).isEqualTo("Text");
     assertThat(article.tagList()).containsExactly("raft");
     assertThat(article.favorited()).isTrue();
     assertThat(article.updatedAt()).isEqualTo(article.createdAt().plus(Duration.ofHours(1)));
@@ -66,8 +67,8 @@ final class ArticlesTest extends Site {
     conduit.submit(new AddComment(ada, slug, "Thanks"));
 
     assertThat(conduit.events())
-        .filteredOn(NewComment.class::isInstance)
-        .containsExactly(new NewComment(ada, "bob", "Notes"));
+        .filteredOn(mail -> mail.topic() instanceof NewComment)
+        .containsExactly(Mail.to(ada, new NewComment("bob", "Notes")));
     assertThat(conduit.query(new ListComments(null, slug, FIRST_PAGE)))
         .extracting(CommentView::body)
         .containsExactly("Thanks", "Nice");
@@ -100,7 +101,9 @@ final class ArticlesTest extends Site {
     conduit.submit(new DeleteArticle(ada, popular));
 
     List<Long> left =
-        conduit.read(state -> List.of(state.comments().size(), state.favorites().size()));
-    assertThat(left).containsExactly(1L, 1L);
+        conduit.read(
+            state ->
+                List.of(state.bodies().size(), state.comments().size(), state.favorites().size()));
+    assertThat(left).containsExactly(1L, 1L, 1L);
   }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 final class FailoverTest {
 
   @Test
-  void anArticleSurvivesTheLeader(ServiceClient<Notification> conduit, Cluster cluster) {
+  void anArticleSurvivesTheLeader(ServiceClient<Mail> conduit, Cluster cluster) {
     long ada = conduit.submit(new Register("ada", "ada@example.com", "hash")).id();
     var published = conduit.submit(new Publish(ada, "Notes", "About", "Text", List.of("raft")));
 

@@ -14,7 +14,7 @@ abstract class Site {
 
   static final Window FIRST_PAGE = new Window(0, 20);
 
-  final ServiceTester<Conduit, Notification> conduit = ServiceTester.of(Conduit.SERVICE);
+  final ServiceTester<Conduit, Mail> conduit = ServiceTester.of(Conduit.SERVICE);
 
   /// Returns the user's id.
   long register(String username) {

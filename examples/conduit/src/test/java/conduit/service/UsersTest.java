@@ -2,8 +2,8 @@ package conduit.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import conduit.service.Notification.Reminder;
-import conduit.service.Notification.Welcome;
+import conduit.service.Mail.Reminder;
+import conduit.service.Mail.Welcome;
 import conduit.service.Profiles.SetFollowing;
 import conduit.service.Users.Account;
 import conduit.service.Users.FindLogin;
@@ -23,7 +23,7 @@ final class UsersTest extends Site {
         .isEqualTo("email has already been taken");
     assertThat(conduit.query(new FindLogin("ADA@example.com")).orElseThrow().account().id())
         .isEqualTo(ada);
-    assertThat(conduit.events()).containsExactly(new Welcome(ada));
+    assertThat(conduit.events()).containsExactly(Mail.to(ada, new Welcome()));
   }
 
   @Test
@@ -62,7 +62,14 @@ final class UsersTest extends Site {
     conduit.advance(Users.REMINDER_DELAY.multipliedBy(3));
 
     assertThat(conduit.events())
-        .containsExactly(new Welcome(ada), new Welcome(bob), new Reminder(bob));
+        .filteredOn(mail -> mail.topic() instanceof Reminder)
+        .containsExactly(Mail.to(bob, new Reminder()));
+  }
+
+  @Test
+  void usersCannotFollowThemselves() {
+    assertThat(rejectionOf(new SetFollowing(register("ada"), "ada", true)))
+        .isEqualTo("profile is your own");
   }
 
   @Test

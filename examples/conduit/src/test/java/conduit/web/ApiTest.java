@@ -3,11 +3,13 @@ package conduit.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.springframework.boot.test.context.SpringBootTest.WebEnvironment.RANDOM_PORT;
 
-import conduit.service.Notification;
+import conduit.service.Mail;
 import conduit.service.Users.FindLogin;
 import dengine.api.service.ServiceClient;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
@@ -35,7 +37,8 @@ final class ApiTest {
   }
 
   @LocalServerPort int port;
-  @Autowired ServiceClient<Notification> conduit;
+  @Autowired Tokens tokens;
+  @Autowired ServiceClient<Mail> conduit;
 
   @Test
   void aUserLogsInWithAPasswordThatIsStoredOnlyAsAHash() {
@@ -43,7 +46,7 @@ final class ApiTest {
 
     Response login = logIn("ada", "correct horse");
 
-    assertThat(call(login.at("/user/token"), "GET /user").at("/user/username")).isEqualTo("ada");
+    assertThat(call(login.at("/user/token"), "GET /user").body()).isEqualTo(login.body());
     assertThat(logIn("ada", "wrong horse")).hasToString(error(401, "credentials", "invalid"));
     assertThat(conduit.query(new FindLogin("ada@example.com")).orElseThrow().passwordHash())
         .startsWith("$argon2id$")
@@ -61,6 +64,9 @@ final class ApiTest {
     assertThat(kept.at("/user/bio")).isEqualTo("Hi");
     assertThat(cleared.body().at("/user/bio").isNull()).isTrue();
     assertThat(logIn("bob", "another horse").status()).isEqualTo(200);
+    register("rob");
+    assertThat(call(token, "PUT /user", "{'user': {'username': 'Rob'}}"))
+        .hasToString(error(409, "username", "has already been taken"));
     assertThat(call(token, "PUT /user", "{'user': {'email': null}}"))
         .hasToString(error(422, "email", "can't be blank"));
   }
@@ -94,7 +100,7 @@ final class ApiTest {
     assertThat(call(null, "GET /articles/feed")).hasToString(error(401, "token", "is missing"));
     assertThat(publish(null)).hasToString(error(401, "token", "is missing"));
     assertThat(call(forged, "GET /tags")).hasToString(error(401, "token", "is invalid"));
-    assertThat(call(null, "GET /tags").status()).isEqualTo(200);
+    assertThat(call(null, "HEAD /tags").status()).isEqualTo(200);
   }
 
   @Test
@@ -114,6 +120,26 @@ final class ApiTest {
         .hasToString(error(422, "offset", "can't be negative"));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "application/x-www-form-urlencoded, application/json, 415",
+    "multipart/form-data,               application/json, 415",
+    "application/json,                  text/html,        406"
+  })
+  void otherFormatsAreRejectedBeforeTheyAreRead(String sent, String accepted, int status) {
+    int actual =
+        RestClient.create()
+            .put()
+            .uri("http://127.0.0.1:" + port + "/api/user")
+            .header("Authorization", "Token " + tokens.issue(1))
+            .header("Content-Type", sent)
+            .header("Accept", accepted)
+            .body("a=%zz")
+            .exchangeForRequiredValue((request, response) -> response.getStatusCode().value());
+
+    assertThat(actual).isEqualTo(status);
+  }
+
   @Test
   void aNameThatIsTooLongToExistIsNotFound() {
     String name = "x".repeat(2_000);
@@ -125,15 +151,19 @@ final class ApiTest {
 
   /// Returns the user's token.
   private String register(String name) {
-    String form = "{'user': {'username': '%s', 'email': '%s@example.com', 'password': '%s'}}";
-    Response response = call(null, "POST /users", form.formatted(name, name, "correct horse"));
+    String form =
+        "{'user': {'username': '%s', 'email': '%s@example.com', 'password': '%s'}}"
+            .formatted(name, name, "correct horse");
+    Response response = call(null, "POST /users", form);
     assertThat(response.status()).as("%s", response).isEqualTo(201);
     return response.at("/user/token");
   }
 
   private Response logIn(String name, String password) {
-    String form = "{'user': {'email': '%s@example.com', 'password': '%s'}}";
-    return call(null, "POST /users/login", form.formatted(name, password));
+    String form =
+        "{'user': {'email': '%s@example.com', 'password': '%s'}}".formatted(name, password);
+    // A browser may still send an old token, which must not matter.
+    return call("expired", "POST /users/login", form);
   }
 
   private Response publish(@Nullable String token) {

@@ -1,0 +1,25 @@
+package conduit.service;
+
+/// The service's event. A handler can run again after a failover, so it must not send mail itself.
+/// It publishes this instead, which is stored together with its other changes.
+///
+/// @param recipient the id of a user
+/// @param failures how often sending it has failed
+public record Mail(long recipient, Topic topic, int failures) {
+
+  /// What a mail is about.
+  public sealed interface Topic {}
+
+  /// The user has registered.
+  public record Welcome() implements Topic {}
+
+  /// The user has not published anything in the first week.
+  public record Reminder() implements Topic {}
+
+  /// Another user has commented on one of the user's articles.
+  public record NewComment(String commenter, String title) implements Topic {}
+
+  static Mail to(long recipient, Topic topic) {
+    return new Mail(recipient, topic, 0);
+  }
+}
