@@ -47,7 +47,7 @@ slow-tests() {
 }
 
 test_sources() {
-  find {examples,*/*}/src/test/java -name '*Test.java'
+  find {examples,{core,node,sdk,testing}/*}/src/test/java -name '*Test.java'
 }
 
 # run_tests <name> <Maven options...>: runs the test classes whose source files are listed on standard input.
@@ -118,14 +118,9 @@ check_tested_on() {
 # Compiler warnings, Error Prone, NullAway, Checkstyle, the formatter and Javadoc, over all code and tests. This includes the
 # comparison with other Raft engines, which no other step builds. ShellCheck comes last, so that the rest runs without it.
 lint() {
-  local package opens=
   [ -x "$jdk/bin/javac" ] || fail "$jdk has no compiler; set DENGINE_JAVA_HOME to a JDK 25 or newer"
-  # Error Prone works inside the compiler, which runs inside Maven here.
-  for package in api code comp file main model parser processing tree util; do
-    opens+=" --add-opens=jdk.compiler/com.sun.tools.javac.$package=ALL-UNNAMED"
-  done
   rm -rf ./*/*/target/lint/{reports,maven-javadoc-plugin-stale-data.txt}
-  MAVEN_OPTS="${MAVEN_OPTS:-} $opens -XX:+UseSerialGC -Xmn512m" \
+  MAVEN_OPTS="${MAVEN_OPTS:-} $(<.ci/error-prone.options) -XX:+UseSerialGC -Xmn512m" \
     maven -Plint,peers --projects '!sdk/bom' test-compile javadoc:javadoc-no-fork
   dist/check-javadoc ./*/*/target/lint/reports
   # The Javadoc of all modules together, which also requires a comment on every type and member in it.
@@ -263,6 +258,17 @@ publication() {
   command -v gpg >/dev/null || apt_install gnupg || true
   command -v gpgv >/dev/null || apt_install gpgv || true
   testing/deployments/check-publication
+}
+
+# conduit:KIND: the example application with its own tests and the linter, or as three instances with its production settings.
+conduit() {
+  testing/deployments/check-conduit "$1"
+}
+
+# docs/tutorial.md as written, from an empty directory to a restore.
+tutorial() {
+  provide_gradle
+  testing/deployments/check-tutorial
 }
 
 # An application's own state machine, as processes with TLS that are killed, replaced, upgraded and restored under load.
