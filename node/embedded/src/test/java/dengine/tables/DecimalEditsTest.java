@@ -109,4 +109,24 @@ final class DecimalEditsTest {
     change(put(STORED.replace("0.10,", "0.1,0.100,")));
     assertThat(stored()).contains("[0.1,0.100,0.00]");
   }
+
+  @Test
+  void aPutStoresTheTrailingZerosThatItSpellsOut() {
+    for (String price : List.of("19.9000", "19.900", "19.90")) {
+      assertThat(change(put(PRINTED.replace("19.9", price))).getReplaced()).isEqualTo(1);
+
+      assertThat(stored()).isEqualTo(STORED.replace("19.90", price));
+    }
+    assertThat(change(put(STORED)).getUnchanged()).isEqualTo(1);
+  }
+
+  @Test
+  void zerosThatAToolMayHaveAddedDoNotChangeARow() {
+    String padded = STORED.replace("19.90", "19.900");
+
+    assertThat(change(put(padded).setImported(true)).getUnchanged()).isEqualTo(1);
+    assertThat(change(put(padded).setIfAbsent(true)).getUnchanged()).isEqualTo(1);
+    assertThat(change(put(STORED.replace("100.00", "100.0"))).getUnchanged()).isEqualTo(1);
+    assertThat(stored()).isEqualTo(STORED);
+  }
 }

@@ -46,15 +46,28 @@ final class Decimals {
   }
 
   /// Returns `next` with the old notation of each decimal whose value has not changed.
-  static @Nullable Object keepingForms(@Nullable Object old, @Nullable Object next) {
+  ///
+  /// @param exceptPadded whether a [padded][#isPadded] decimal has its new notation
+  static @Nullable Object keepingForms(
+      @Nullable Object old, @Nullable Object next, boolean exceptPadded) {
     Map<Place, List<Object>> stored = forms(old);
     Map<Place, Iterator<Object>> kept = new HashMap<>();
     forms(next)
         .forEach(
-            (place, given) ->
-                kept.put(place, choose(stored.getOrDefault(place, given), given).iterator()));
+            (place, given) -> {
+              boolean isMeant = exceptPadded && given.stream().anyMatch(Decimals::isPadded);
+              List<Object> known = isMeant ? given : stored.getOrDefault(place, given);
+              kept.put(place, choose(known, given).iterator());
+            });
     return replace(
         next, List.of(), (place, form) -> Objects.requireNonNull(kept.get(place)).next());
+  }
+
+  /// Whether it has zeros that no tool prints for a floating-point number, as 19.90 and 20.00 do.
+  /// Python and DuckDB print 20.0.
+  private static boolean isPadded(Object form) {
+    return form instanceof BigDecimal decimal
+        && decimal.scale() > Math.max(1, decimal.stripTrailingZeros().scale());
   }
 
   /// A collection may have one number several times, and may gain or lose some of them.

@@ -70,8 +70,13 @@ public final class SchemaJson {
 
   /// Encodes a replacement with the old notation of each decimal whose value has not changed. Both
   /// values fill their arrays from an offset on.
-  public byte[] keepingDecimals(byte[] old, byte[] next, int from) throws IOException {
-    return encode(Objects.requireNonNull(Decimals.keepingForms(read(old, from), read(next, from))));
+  ///
+  /// @param exceptPadded whether a decimal that the replacement pads with zeros, as in 19.90, keeps
+  ///     that notation instead
+  public byte[] keepingDecimals(byte[] old, byte[] next, int from, boolean exceptPadded)
+      throws IOException {
+    Object value = Decimals.keepingForms(read(old, from), read(next, from), exceptPadded);
+    return encode(Objects.requireNonNull(value));
   }
 
   /// Encodes the value that fills an array from an offset on, without trailing zeros in decimals.

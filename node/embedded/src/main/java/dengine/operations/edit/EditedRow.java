@@ -10,10 +10,18 @@ import org.jspecify.annotations.Nullable;
 /// @param key without the table's prefix
 /// @param old null if the row does not exist
 /// @param value null to delete it
-record EditedRow(StoredTable table, byte[] key, byte @Nullable [] old, byte @Nullable [] value) {
+/// @param changesScale whether it gives a decimal another scale, which a comparison would ignore
+record EditedRow(
+    StoredTable table,
+    byte[] key,
+    byte @Nullable [] old,
+    byte @Nullable [] value,
+    boolean changesScale) {
 
   boolean isUnchanged() {
-    return (old == null || value == null) ? Arrays.equals(old, value) : table.isSame(old, value);
+    return (old == null || value == null)
+        ? Arrays.equals(old, value)
+        : !changesScale && table.isSame(old, value);
   }
 
   CheckedRow.Effect effect() {

@@ -146,15 +146,13 @@ public final class RowEditor implements Editor {
       byte[] old = call.rows().get(Keys.concat(Keys.rowsOf(table.storedName()), key));
       byte[] given =
           change.hasValue() ? table.row(change.getValue(), formatOf(change, table)) : null;
-      if (old != null && given != null) {
-        given = table.keepingDecimals(old, given);
-      }
-      byte[] value = given;
+      EditedRow row = withScales(change, new EditedRow(table, key, old, given, false));
+      given = row.value();
       TableType type = classes.get(table.storedName());
-      if (type != null && value != null && (old == null || !table.isSame(old, value))) {
-        value = asApplicationReads(type, key, value, call);
+      if (type != null && given != null && !row.isUnchanged()) {
+        byte[] read = asApplicationReads(type, key, given, call);
+        row = new EditedRow(table, key, old, read, row.changesScale());
       }
-      var row = new EditedRow(table, key, old, value);
       requireCondition(change, row);
       if (old != null && given != null && !allowsMissingFields && !change.getMayEraseFields()) {
         Optional<String> erased = table.erasedField(old, given);
@@ -178,6 +176,20 @@ public final class RowEditor implements Editor {
     } catch (InvalidRequestException invalid) {
       throw Fault.invalid(String.valueOf(invalid.getMessage()));
     }
+  }
+
+  /// A decimal keeps its stored scale unless its value changes, because tools drop its zeros. They
+  /// may also pad those in a file, so only the zeros in a put are taken to be intended.
+  private static EditedRow withScales(RowChange change, EditedRow row) {
+    byte[] old = row.old();
+    byte[] given = row.value();
+    if (old == null || given == null) {
+      return row;
+    }
+    byte[] kept = row.table().keepingDecimals(old, given, false);
+    boolean isPut = !change.getImported() && !change.getIfAbsent();
+    byte[] value = isPut ? row.table().keepingDecimals(old, given, true) : kept;
+    return new EditedRow(row.table(), row.key(), old, value, !Arrays.equals(kept, value));
   }
 
   /// A file may be older than a conversion that keeps the fields and changes their meaning.

@@ -244,13 +244,13 @@ public final class StoredTable {
 
   /// See [SchemaJson#keepingDecimals]. Returns `next` if a conversion lies between the two stored
   /// rows, or the old one is malformed.
-  public byte[] keepingDecimals(byte[] old, byte[] next) {
+  public byte[] keepingDecimals(byte[] old, byte[] next, boolean exceptPadded) {
     if (!hasDecimals || old[0] != next[0] || Arrays.equals(old, next)) {
       return next;
     }
     try {
-      return RowFormat.stored(
-          name, old[0], allowingMissingFields().format(old[0]).keepingDecimals(old, next, 1));
+      SchemaJson format = allowingMissingFields().format(old[0]);
+      return RowFormat.stored(name, old[0], format.keepingDecimals(old, next, 1, exceptPadded));
     } catch (IOException malformed) {
       return next;
     } catch (IllegalArgumentException tooLarge) {
