@@ -25,7 +25,8 @@ import picocli.CommandLine.Parameters;
     name = "verify",
     description = {
       "Compare a service's indexes with its rows, while the service runs.",
-      "Exits with 1 if an index is damaged or has failed, and with 3 if one is not built yet."
+      "Exits with 1 if an index is damaged, or has rows that conflict or do not fit, and with 3 if"
+          + " one is not built yet."
     })
 final class VerifyCommand extends ToolCommand {
 
@@ -56,8 +57,10 @@ final class VerifyCommand extends ToolCommand {
       isFinished = !page.hasNext();
     }
 
+    /// Conflicts fail an index even if it stays ready, because scripts watch the exit code.
+    /// Misread rows do not, because a canary has them until its release may rewrite them.
     String verdict() {
-      String intact = index.getState() == IndexInfo.State.FAILED ? "failed" : "ok";
+      String intact = index.getProblems() > index.getMisreadRows() ? "failed" : "ok";
       return faults > 0 ? "damaged" : isFinished ? intact : "unverified";
     }
 

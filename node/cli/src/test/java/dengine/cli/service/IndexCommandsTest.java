@@ -9,6 +9,7 @@ import dengine.cli.service.Accounts.Register;
 import dengine.embedded.EmbeddedEngine;
 import dengine.kv.rows.RowBatch;
 import dengine.machine.Service;
+import dengine.machine.Table;
 import dengine.proto.v1.IndexReference;
 import dengine.tables.schema.KeyKind;
 import dengine.tables.state.Keys;
@@ -19,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -29,6 +31,14 @@ import org.junit.jupiter.api.io.TempDir;
 final class IndexCommandsTest {
 
   private static final String INDEX = Accounts.BY_EMAIL.name();
+
+  record Lowercase(Table<Long, Account> accounts) {
+    record Account(String email) {
+      Account {
+        email = email.toLowerCase(Locale.ROOT);
+      }
+    }
+  }
 
   private final Service<Accounts, Void> indexed = Accounts.withIndex();
   private final Service<Accounts, Void> plain = Accounts.withoutIndex();
@@ -85,6 +95,40 @@ final class IndexCommandsTest {
       assertThat(nodes.output("service", "verify", "shop", "-o", "json"))
           .containsPattern("\"result\": ?\"ok\"");
       assertThat(nodes.run("service", "drop-index", "shop", "1", "--rebuild")).isEqualTo(3);
+    }
+  }
+
+  @Test
+  @Tag("medium")
+  void duplicatesInAReadyIndexFailAVerificationUntilTheyAreGone() {
+    try (var nodes = new ShopNodes(directory, 1, indexed)) {
+      var engine = nodes.engines.get(1);
+      engine.service(indexed).submit(new Fill(3), ShopNodes.LONG);
+      damage(engine, 1);
+      damage(engine, 2);
+      nodes.output("service", "drop-index", "shop", INDEX, "--rebuild");
+      awaitIndexes(nodes, "2 +ready +\\d+ +\\d+ +1 +yes");
+
+      assertThat(nodes.run("service", "verify", "shop")).isOne();
+      assertThat(nodes.shell.out).containsPattern("ready.* failed").contains("rows 1 and 2");
+
+      engine.service(indexed).submit(new Register(2, "ada"), ShopNodes.LONG);
+      assertThat(nodes.output("service", "verify", "shop")).containsPattern("ready.* ok");
+    }
+  }
+
+  @Test
+  @Tag("medium")
+  void rowsThatAReleaseOnlyReadsDifferentlyDoNotFailAVerification() {
+    try (var nodes = new ShopNodes(directory, 1, indexed)) {
+      nodes.engines.get(1).service(indexed).submit(new Register(7, "Ada"), ShopNodes.LONG);
+
+      nodes.deploy(1, Service.transactional("shop", Lowercase.class).index(Accounts.BY_EMAIL));
+
+      awaitIndexes(nodes, "1 +ready +1 +\\d+ +1 +yes");
+      assertThat(nodes.output("service", "verify", "shop"))
+          .containsPattern("ready.* ok")
+          .contains("row 7");
     }
   }
 

@@ -22,6 +22,7 @@ final class IndexMessages {
             .setEntries(index.size().entries())
             .setBytes(index.size().bytes())
             .setProblems(index.size().problems())
+            .setMisreadRows(index.misreadRows())
             .setDeclared(index.isDeclared())
             .setObstacle(index.obstacle());
     StoredIndex stored = index.stored();

@@ -36,13 +36,15 @@ public final class IndexTools {
   /// @param name as in this release, if it declares the index
   /// @param table as in this release, if it has the table
   /// @param stored null if its build has not begun
-  /// @param size the problems of a ready index include the rows that this release reads differently
+  /// @param size its problems include `misreadRows`
+  /// @param misreadRows how many rows of a ready index this release reads with other values
   /// @param obstacle why this release cannot use the index that it declares; otherwise empty
   public record Status(
       String name,
       String table,
       @Nullable StoredIndex stored,
       IndexSize size,
+      long misreadRows,
       long tableRows,
       boolean isDeclared,
       String obstacle) {}
@@ -93,6 +95,7 @@ public final class IndexTools {
         tables.nameOf(spec.table()),
         stored,
         stored == null ? IndexSize.ZERO : rows.sizeOf(stored).plus(new IndexSize(0, 0, differing)),
+        differing,
         rows.size(Keys.sizeOf(spec.table())),
         declared != null,
         gate == null || declared == null || (stored != null && gate.admits(declared, stored))

@@ -19,7 +19,8 @@ final class IndexMessagesTest {
     var spec = new IndexSpec("users.email", "users", false, List.of(), List.of());
     var stored = new StoredIndex(1, spec, phase, new StoredIndex.Writer(0, 0, false, false));
     return IndexMessages.of(
-        new IndexTools.Status(spec.name(), "users", stored, IndexSize.ZERO, tableRows, true, ""));
+        new IndexTools.Status(
+            spec.name(), "users", stored, IndexSize.ZERO, 0, tableRows, true, ""));
   }
 
   @Test
