@@ -176,7 +176,8 @@ class DirectoryTest {
         .hasMessageContaining("belongs to node 3 of cluster abcdef, but this is node 4");
     assertThatThrownBy(() -> FileStorageEngine.open(directory(), new Identity(-1, 3), SMALL))
         .isInstanceOf(StorageException.ForeignIdentity.class)
-        .hasMessageContaining("ffffffffffffffff");
+        .hasMessageContaining("ffffffffffffffff")
+        .hasMessageContaining("restored only other members, restore this one");
     open(directory(), SMALL).close();
   }
 

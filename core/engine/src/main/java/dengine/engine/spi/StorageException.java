@@ -171,7 +171,7 @@ public sealed class StorageException extends RuntimeException {
               + (found.nodeId() == wanted.nodeId()
                   ? "; if you restored or recovered this directory, set cluster.cluster_id = \""
                       + Long.toHexString(found.clusterId())
-                      + "\""
+                      + "\"; if you restored only other members, restore this one too"
                   : ""));
     }
   }
