@@ -30,8 +30,8 @@ public record NewerData(ReplayPlan.Base base, Archive own, Target target, long r
       String text =
           isSameCluster
               ? "%s goes up to revision %s; to include those writes, use that node's newest backup"
-              : "%s is of another cluster, at the higher revision %s; if nodes were restarted with"
-                  + " empty disks, your data may be there instead";
+              : "%s is of another cluster, at the higher revision %s; if the cluster was restored,"
+                  + " or nodes were restarted with empty disks, your data may be there instead";
       return "warning: " + text.formatted(path, revision);
     }
   }

@@ -69,7 +69,9 @@ final class ReplayCommand extends ArchiveCommand {
         BackupFile result = BackupFile.create(to)) {
       ReplayPlan.Base base = ArchiveOption.baseOf(backup);
       ReplayPlan plan = plan(backup, target, moments);
+      var newer = new NewerData(base, plan.archive(), target, plan.revision());
       if (plan.obstacle().isPresent()) {
+        newer.warningsFor(source).forEach(context::report);
         throw refusals.of(source, base, plan);
       }
       context.report(
@@ -85,9 +87,7 @@ final class ReplayCommand extends ArchiveCommand {
         var _ = out.finish();
       }
       result.publish();
-      new NewerData(base, plan.archive(), target, plan.revision())
-          .warningsFor(source)
-          .forEach(context::report);
+      newer.warningsFor(source).forEach(context::report);
       return Json.object(
           "revision", plan.revision(),
           "time", moments.format(time),

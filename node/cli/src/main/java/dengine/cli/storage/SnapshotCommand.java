@@ -210,6 +210,12 @@ public final class SnapshotCommand {
         NewDirectory.restore(
             StorageOptions.DEFAULT, file, directory, founding, services.gapAfter(backup, gap));
         services.report(context);
+        if (founding.owner().clusterId() == backup.clusterId()) {
+          context.report(
+              "warning: --cluster-id is the id of the backup's own cluster, so a member that you"
+                  + " have not restored can still join and serve its old data; restore all members"
+                  + " with a new id");
+        }
         if (start != null) {
           facts.put("start_with", start.withSeparateBackups().report());
         } else {
