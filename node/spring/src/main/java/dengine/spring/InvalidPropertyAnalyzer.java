@@ -18,6 +18,9 @@ import org.springframework.core.env.Environment;
 final class InvalidPropertyAnalyzer
     extends AbstractFailureAnalyzer<InvalidConfigurationPropertyValueException> {
 
+  private static final List<String> DIRECTORIES =
+      List.of("dengine.embedded.directory", "dengine.embedded.cluster.db-root-dir");
+
   /// Null if an import fails, which happens before the context exists.
   private final @Nullable Environment environment;
 
@@ -39,12 +42,23 @@ final class InvalidPropertyAnalyzer
     return new FailureAnalysis(
         name + " = \"" + cause.getValue() + "\": " + cause.getReason(),
         origin
-            .map(place -> "Correct the property, which is set in " + place + ".")
+            .map(place -> actionFor(name, place))
             .orElse(
                 isImport
                     ? "Check the import, the dengine.* properties and the servers."
                     : "Correct the dengine.* properties."),
         cause);
+  }
+
+  /// Most problems with a directory are about its data, and choosing another one would hide them.
+  private static String actionFor(String name, Origin place) {
+    if (!DIRECTORIES.contains(name)) {
+      return "Correct the property, which is set in " + place + ".";
+    }
+    return "Fix the problem above. A setting such as cluster.cluster_id is the property"
+        + " dengine.embedded.cluster.cluster-id. The directory is set in "
+        + place
+        + "; if you change it, the node starts without the data that it has there.";
   }
 
   private Optional<Origin> origin(String name) {
