@@ -8,6 +8,7 @@ say() {
 # The reason comes last: of a long output often only the end is kept.
 fail() {
   local log
+  # shellcheck disable=SC2154 # the caller defines it
   for log in "$scratch"/*.log; do
     [ ! -e "$log" ] || printf '\n%s\n%s\n' "$log" "$(grep -v '^\s*at ' "$log" | tail -n 40)" >&2
   done
@@ -57,6 +58,23 @@ is_internal() {
 # broken_links <Markdown file>: prints its relative links to files that do not exist.
 broken_links() {
   local link
+  # shellcheck disable=SC2016 # the backticks are Markdown
   sed -E '/^ *```/,/^ *```/d; s/`[^`]*`/code/g' "$1" | { grep -oE '\]\([^):[:space:]]+\)' || true; } | sed 's/^](//; s/)$//' |
     while read -r link; do [ -e "${1%/*}/${link%%#*}" ] || echo "$link"; done
+}
+
+# The site's style and script depend on the HTML of this version, and every build of an archive must give the same bytes.
+mdbook_version=0.5.2
+
+require_mdbook() {
+  local found
+  found=$(mdbook --version 2>/dev/null) || found=none
+  [ "$found" != "mdbook v$mdbook_version" ] || return 0
+  cat >&2 <<EOF
+${0##*/}: building the site needs mdBook $mdbook_version on the PATH, but found ${found#mdbook v}. Install it with one of these commands:
+
+  cargo install mdbook --version $mdbook_version --locked
+  micromamba create --name mdbook --channel conda-forge mdbook=$mdbook_version && micromamba activate mdbook
+EOF
+  exit 69
 }
