@@ -580,7 +580,7 @@
             <sourceDirectories>
               <sourceDirectory>${project.basedir}</sourceDirectory>
             </sourceDirectories>
-            <includes>**/src/*/java/**/*.java</includes>
+            <includes>**/src/*/java/**/*.java,dist/book/*.java,testing/site/*.java</includes>
             <excludes>**/module-info.java,**/target/**</excludes>
             <consoleOutput>true</consoleOutput>
             <violationSeverity>error</violationSeverity>
@@ -624,6 +624,10 @@
             <java>
               <includes>
                 <include>src/*/java/**/*.java</include>
+                <!-- These belong to no module, so the root checks them. -->
+                <include>dist/book/*.java</include>
+                <include>testing/site/*.java</include>
+                <include>examples/conduit/src/*/java/**/*.java</include>
               </includes>
               <googleJavaFormat>
                 <version>${googlejavaformat.version}</version>

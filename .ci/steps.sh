@@ -199,8 +199,17 @@ page() {
   testing/console/check
 }
 
+# The manual as a site: its links, and its search and layout in a real browser.
+site() {
+  provide_mdbook
+  provide_browser
+  dist/site
+  testing/site/check
+}
+
 # What is installed elsewhere: the archive of the server, unpacked and used without anything of this machine.
 archive() {
+  provide_mdbook
   dist/build
   dist/check
 }
@@ -481,7 +490,15 @@ conda_install() {
 provide_archive() {
   local archive
   archive=$(compgen -G 'dist/target/dengine-*-linux-*64.tar.gz') || archive=
-  [ -n "$archive" ] && [ -z "$(find node/cli/target -name 'dengine-cli-*.jar' -newer "$archive")" ] || dist/build
+  [ -n "$archive" ] && [ -z "$(find node/cli/target -name 'dengine-cli-*.jar' -newer "$archive")" ] || { provide_mdbook && dist/build; }
+}
+
+# Lanes take turns, because two of them may need mdBook at once. dist/checks.sh requires this version.
+provide_mdbook() {
+  PATH=$tools/mdbook/bin:$PATH
+  mkdir -p "$tools"
+  (flock 9 && { [ "$(mdbook --version 2>/dev/null)" = 'mdbook v0.5.2' ] || conda_install mdbook mdbook=0.5.2; }) 9>"$tools/mdbook.lock" ||
+    skip "no mdBook 0.5.2"
 }
 
 # The checks report the skip if the browser is still missing.

@@ -54,18 +54,6 @@
 
   <build>
     <plugins>
-      <!-- Conduit has a build of its own, which has no formatter. -->
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <configuration>
-          <java>
-            <includes combine.children="append">
-              <include>conduit/src/*/java/**/*.java</include>
-            </includes>
-          </java>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
