@@ -1,5 +1,6 @@
 package dengine.spring;
 
+import dengine.engine.spi.StorageException;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +18,6 @@ import org.springframework.core.env.Environment;
 /// prints a stack trace instead if the property is missing or is a YAML list.
 final class InvalidPropertyAnalyzer
     extends AbstractFailureAnalyzer<InvalidConfigurationPropertyValueException> {
-
-  private static final List<String> DIRECTORIES =
-      List.of("dengine.embedded.directory", "dengine.embedded.cluster.db-root-dir");
 
   /// Null if an import fails, which happens before the context exists.
   private final @Nullable Environment environment;
@@ -42,7 +40,7 @@ final class InvalidPropertyAnalyzer
     return new FailureAnalysis(
         name + " = \"" + cause.getValue() + "\": " + cause.getReason(),
         origin
-            .map(place -> actionFor(name, place))
+            .map(place -> actionFor(cause, place))
             .orElse(
                 isImport
                     ? "Check the import, the dengine.* properties and the servers."
@@ -50,15 +48,26 @@ final class InvalidPropertyAnalyzer
         cause);
   }
 
-  /// Most problems with a directory are about its data, and choosing another one would hide them.
-  private static String actionFor(String name, Origin place) {
-    if (!DIRECTORIES.contains(name)) {
-      return "Correct the property, which is set in " + place + ".";
+  private static String actionFor(InvalidConfigurationPropertyValueException cause, Origin place) {
+    // Only an application with an embedded node has the class StorageException.
+    if (cause.getName().startsWith("dengine.embedded.")) {
+      for (Throwable failure : cause.getSuppressed()) {
+        if (failure instanceof StorageException) {
+          return actionForData(failure, place);
+        }
+      }
     }
-    return "Fix the problem above. A setting such as cluster.cluster_id is the property"
-        + " dengine.embedded.cluster.cluster-id. The directory is set in "
+    return "Correct the property, which is set in " + place + ".";
+  }
+
+  /// Most problems with a directory are about its data, and choosing another one would hide them.
+  private static String actionForData(Throwable failure, Origin place) {
+    return "Fix the problem above. The data directory comes from "
         + place
-        + "; if you change it, the node starts without the data that it has there.";
+        + "; in another one, the node would start without the data that it has there."
+        + (failure instanceof StorageException.ForeignIdentity
+            ? " The property for cluster.cluster_id is dengine.embedded.cluster.cluster-id."
+            : "");
   }
 
   private Optional<Origin> origin(String name) {

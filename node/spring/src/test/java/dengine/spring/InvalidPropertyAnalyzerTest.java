@@ -2,27 +2,51 @@ package dengine.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
-import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.mock.env.MockEnvironment;
 
 class InvalidPropertyAnalyzerTest {
 
-  @ParameterizedTest
-  @CsvSource({
-    "dengine.embedded.directory, Fix the problem above",
-    "dengine.embedded.cluster.db-root-dir, Fix the problem above",
-    "dengine.embedded.members, Correct the property"
-  })
-  void aProblemWithTheDataDoesNotSuggestAnotherDirectory(String property, String action) {
-    var environment = new MockEnvironment().withProperty(property, "data");
+  @TempDir Path directory;
+
+  @Test
+  void aProblemWithTheDataDoesNotSuggestAnotherDirectory() throws IOException {
+    Path data = directory.resolve("data");
+    Path file =
+        Files.writeString(
+            directory.resolve("node.toml"), "[cluster]\ndb_root_dir = '" + data + "'\n");
+    VariablesTest.with(Map.of())
+        .withPropertyValues("dengine.embedded.directory=" + data)
+        .run(context -> assertThat(context).hasNotFailed());
+    String otherCluster = "dengine.embedded.cluster.cluster-id=2a";
+
+    assertThat(actionFor("dengine.embedded.directory=" + data, otherCluster))
+        .startsWith("Fix the problem above")
+        .endsWith("dengine.embedded.cluster.cluster-id.");
+    assertThat(actionFor("dengine.embedded.config-file=" + file, otherCluster))
+        .startsWith("Fix the problem above");
+    assertThat(actionFor("dengine.embedded.directory=" + data, "dengine.embedded.members=none"))
+        .startsWith("Correct the property");
+  }
+
+  private static String actionFor(String... properties) {
+    var environment = new MockEnvironment();
+    for (String property : properties) {
+      String[] parts = property.split("=", 2);
+      environment.setProperty(parts[0], parts[1]);
+    }
     ConfigurationPropertySources.attach(environment);
-    var failure = new InvalidConfigurationPropertyValueException(property, "data", "a reason");
-
-    var analysis = new InvalidPropertyAnalyzer(environment).analyze(failure);
-
-    assertThat(analysis.getAction()).startsWith(action);
+    var failure = new AtomicReference<Throwable>();
+    VariablesTest.with(Map.of())
+        .withPropertyValues(properties)
+        .run(context -> failure.set(context.getStartupFailure()));
+    return new InvalidPropertyAnalyzer(environment).analyze(failure.get()).getAction();
   }
 }
