@@ -182,7 +182,12 @@ final class SoakCommand implements Callable<Integer> {
       visitors.mismatch().ifPresent(failures::add);
       var logs = new LogChecks(cluster::events, changes, FOOTPRINTS, System.out::println);
       failures.addAll(logs.failures());
-      failures.addAll(ArchiveCheck.failures(cluster));
+      try {
+        failures.addAll(ArchiveCheck.failures(cluster));
+      } catch (IOException | RuntimeException | AssertionError failure) {
+        // The other failures probably explain this one, so they must still be reported.
+        failures.add("cannot check the archives: " + failure);
+      }
       return report();
     }
 
