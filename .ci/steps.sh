@@ -486,11 +486,13 @@ conda_install() {
     micromamba create --quiet --yes --prefix "$tools/$1" --no-deps --channel conda-forge "$2" >&2
 }
 
-# Builds the archives, unless the one with a Java runtime is newer than every build of the command.
+# Builds the archives, unless the one with a Java runtime is newer than every build of the command. A broken link in any
+# document fails that build, which must not be recorded as a failure of a step that does not read the document.
 provide_archive() {
   local archive
   archive=$(compgen -G 'dist/target/dengine-*-linux-*64.tar.gz') || archive=
-  [ -n "$archive" ] && [ -z "$(find node/cli/target -name 'dengine-cli-*.jar' -newer "$archive")" ] || { provide_mdbook && dist/build; }
+  [ -n "$archive" ] && [ -z "$(find node/cli/target -name 'dengine-cli-*.jar' -newer "$archive")" ] ||
+    { provide_mdbook && dist/build; } || skip "the archive does not build; see the step archive"
 }
 
 # Lanes take turns, because two of them may need mdBook at once. dist/checks.sh requires this version.
