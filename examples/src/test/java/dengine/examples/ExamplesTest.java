@@ -174,6 +174,9 @@ final class ExamplesTest {
 
     List<String> blocks = new ArrayList<>();
     for (Path page : files(Path.of("../docs"), ".md")) {
+      if (page.endsWith("tutorial.md")) {
+        continue; // testing/deployments/check-tutorial compiles and runs the page itself
+      }
       JAVA_BLOCK
           .matcher(Files.readString(page))
           .results()
