@@ -1,50 +1,38 @@
 package dengine.examples.tutorial;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dengine.examples.tutorial.Step.Create;
 import dengine.examples.tutorial.Step.Edit;
 import dengine.examples.tutorial.Step.Run;
-import java.io.BufferedReader;
+import dengine.fixtures.process.ChildProcess;
+import dengine.fixtures.process.Launcher;
 import java.io.IOException;
-import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /// Follows a page in one shell, as a reader would. Every command must succeed and print what the
-/// page shows. It needs only the JDK, so that it can be launched as a source file.
+/// page shows.
 final class Walkthrough implements AutoCloseable {
 
   private static final String END = "walkthrough: exit code ";
 
   /// Only ends a hang.
-  private static final int MAX_MINUTES = 30;
+  private static final Duration MAX_SILENCE = Duration.ofMinutes(15);
 
   private final Path directory;
-  private final Process shell;
-  private final Writer input;
-  private final BufferedReader output;
+  private final ChildProcess shell;
 
-  Walkthrough(Path directory) throws IOException {
+  Walkthrough(Path directory) {
     this.directory = directory;
-    shell =
-        new ProcessBuilder("bash", "-o", "pipefail")
-            .directory(directory.toFile())
-            .redirectErrorStream(true)
-            .start();
-    input = shell.outputWriter(UTF_8);
-    output = shell.inputReader(UTF_8);
+    this.shell = Launcher.program("bash", "-o", "pipefail").directory(directory).start();
   }
 
   /// Takes the path of the page, and an empty directory.
   public static void main(String[] args) throws IOException {
     List<Step> steps = Step.of(Files.readString(Path.of(args[0])));
     try (var walkthrough = new Walkthrough(Path.of(args[1]))) {
-      Runtime.getRuntime().addShutdownHook(new Thread(walkthrough::close));
-      CompletableFuture.delayedExecutor(MAX_MINUTES, TimeUnit.MINUTES).execute(walkthrough::close);
       walkthrough.follow(steps);
     }
   }
@@ -69,25 +57,27 @@ final class Walkthrough implements AutoCloseable {
   /// Ends the shell, and whatever it has started in the background.
   @Override
   public void close() {
-    shell.descendants().forEach(ProcessHandle::destroyForcibly);
-    shell.destroyForcibly();
+    shell.close();
   }
 
-  private void run(Run step) throws IOException {
+  private void run(Run step) {
     System.out.println("$ " + step.command());
-    input.write("{ " + step.command() + "\n} </dev/null; printf '\\n" + END + "%d\\n' $?\n");
-    input.flush();
+    shell.send("{ " + step.command() + "\n} </dev/null; printf '\\n" + END + "%d\\n' $?");
     var printed = new StringBuilder();
-    String line = output.readLine();
-    for (; line != null && !line.startsWith(END); line = output.readLine()) {
+    String line = nextLine();
+    for (; !line.startsWith(END); line = nextLine()) {
       printed.append(line).append('\n');
     }
     System.out.print(printed.toString().stripTrailing().indent(0));
-    if (!(END + 0).equals(line)) {
+    if (!line.equals(END + 0)) {
       throw new AssertionError("this command failed: " + step.command());
     }
     if (!step.matches(printed.toString())) {
       throw new AssertionError("the page shows other output:\n" + step.output());
     }
+  }
+
+  private String nextLine() {
+    return shell.nextLine(MAX_SILENCE).orElseThrow(() -> new AssertionError("the shell has ended"));
   }
 }
