@@ -58,7 +58,7 @@ sealed interface Step {
       if (language.equals("console")) {
         Arrays.stream(text.split("(?m)^\\$ ")).skip(1).map(Step::run).forEach(steps::add);
       } else if (language.equals("diff") && file != null) {
-        for (String hunk : text.split("(?m)^@@\\n")) {
+        for (String hunk : text.split("(?m)^@@\\n", -1)) {
           steps.add(new Edit(file, linesWithout('+', hunk), linesWithout('-', hunk)));
         }
       } else if (file != null) {
