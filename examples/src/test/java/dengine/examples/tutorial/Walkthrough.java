@@ -1,6 +1,5 @@
 package dengine.examples.tutorial;
 
-
 import dengine.examples.tutorial.Step.Create;
 import dengine.examples.tutorial.Step.Edit;
 import dengine.examples.tutorial.Step.Run;
