@@ -12,7 +12,9 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import parcels.Depot;
 import parcels.Depot.Recall;
 import parcels.Depot.Tracking;
@@ -103,10 +105,8 @@ public final class BusyCallers {
 
   /// The job gets a thread of its own, so that the burst ends even if the job is stuck.
   private void burst(Requests requests, String job) {
-    requests.awaitMore(REQUESTS_BETWEEN_BURSTS);
-    isBurst = true;
     try {
-      requests.await("all carriers are busy", () -> busyCarriers.get() >= CARRIERS);
+      occupyAllCarriers(requests);
       var done = CompletableFuture.runAsync(() -> startJob(job), Thread.ofPlatform()::start);
       requests.await("a platform thread is served while all carriers are busy", done::isDone);
       done.join();
@@ -116,5 +116,33 @@ public final class BusyCallers {
     } finally {
       isBurst = false;
     }
+  }
+
+  /// Java 21 can miss the wake-up of a carrier, which then sleeps until the other carrier finishes
+  /// its task. Such a burst would never occupy all carriers, so it starts again.
+  private void occupyAllCarriers(Requests requests) {
+    do {
+      isBurst = false;
+      requests.awaitMore(REQUESTS_BETWEEN_BURSTS);
+      requests.await("the previous burst has ended", () -> busyCarriers.get() == 0);
+      isBurst = true;
+      requests.await("all carriers are busy", () -> areAllBusy() || isCarrierAsleepDespiteWork());
+    } while (!areAllBusy());
+  }
+
+  private boolean areAllBusy() {
+    return busyCarriers.get() >= CARRIERS;
+  }
+
+  /// Only an idle worker is blocked on its pool. A pinned carrier does not count.
+  private static boolean isCarrierAsleepDespiteWork() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .map(LockSupport::getBlocker)
+        .anyMatch(
+            blocker ->
+                blocker instanceof ForkJoinPool pool
+                    && pool.getAsyncMode()
+                    && pool.getActiveThreadCount() < CARRIERS
+                    && (pool.hasQueuedSubmissions() || pool.getQueuedTaskCount() > 0));
   }
 }
