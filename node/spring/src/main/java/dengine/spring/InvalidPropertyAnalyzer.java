@@ -64,7 +64,7 @@ final class InvalidPropertyAnalyzer
   private static String actionForData(Throwable failure, Origin place) {
     return "Fix the problem above. The data directory comes from "
         + place
-        + "; in another one, the node would start without the data that it has there."
+        + ". If you choose another directory, the node starts without its current data."
         + (failure instanceof StorageException.ForeignIdentity
             ? " The property for cluster.cluster_id is dengine.embedded.cluster.cluster-id."
             : "");
