@@ -106,6 +106,7 @@ final class BusyReplicaTest {
     assertThatThrownBy(() -> replica.submitAsync("rejected").join())
         .hasCauseInstanceOf(RateLimitedException.class);
     finish.complete(null);
+    HeldCommands.awaitAll(replica, results);
 
     List<Integer> positions = results.stream().map(CompletableFuture::join).toList();
     clock.resume();

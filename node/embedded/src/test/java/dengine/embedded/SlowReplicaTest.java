@@ -56,6 +56,7 @@ final class SlowReplicaTest {
         IntStream.range(0, 4000).mapToObj(i -> replica.submitAsync("w" + i)).toList();
 
     mayApply.complete(null);
+    HeldCommands.awaitAll(replica, results);
 
     List<Throwable> failures =
         results.stream()
