@@ -2,7 +2,6 @@ package dengine.embedded;
 
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -12,13 +11,13 @@ final class HeldCommands {
   private HeldCommands() {}
 
   /// A replica polls for free places in its window of commands, and a paused clock stops that
-  /// timer. Asking for its status starts a turn instead.
+  /// timer. Asking for its status starts a turn instead. The test's timeout ends the wait.
   static void awaitAll(Replica<?, ?, ?> replica, List<? extends CompletableFuture<?>> results) {
     await()
-        .atMost(Duration.ofMinutes(2))
+        .forever()
         .until(
             () -> {
-              replica.status();
+              var unused = replica.node().statusSoon();
               return results.stream().allMatch(CompletableFuture::isDone);
             });
   }
