@@ -213,9 +213,9 @@ public final class SnapshotCommand {
         if (founding.owner().clusterId() == backup.clusterId()) {
           context.report(
               "warning: --cluster-id is the id of the backup's own cluster, so a member that you"
-                  + " have not restored can still join and serve its old data; if the new cluster"
-                  + " has not served requests yet, stop its nodes, move their directories aside,"
-                  + " and restore all members with another id");
+                  + " have not restored can still join and serve its old data; keep such members"
+                  + " stopped, and if the new cluster has not served requests yet, stop its nodes,"
+                  + " move their directories aside, and restore all members with another id");
         }
         if (start != null) {
           facts.put("start_with", start.withSeparateBackups().report());
