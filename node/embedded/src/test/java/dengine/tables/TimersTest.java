@@ -166,7 +166,8 @@ final class TimersTest {
         Instant stepped = Instant.ofEpochMilli(shared.wallMillis());
 
         assertThat(bank.submit(new Remind("other", YEAR))).isAfterOrEqualTo(stepped);
-        assertThat(bank.read(Bank::fired)).isEqualTo(++fired);
+        // Timers and commands take turns, so the command may have run before the due timer.
+        awaitFired(bank, ++fired);
       }
     }
   }
