@@ -34,6 +34,7 @@ public final class FakeNode implements AutoCloseable {
   public volatile Configuration known = new Configuration(0, Membership.of(1, 2, 3), true);
 
   public volatile boolean removed;
+  public volatile long clusterIdentity;
   public volatile ReplicaStatus replicas = replicas(ClusterVersion.OLDEST);
   public final GrpcTransport transport;
   public final ClientServices services;
@@ -48,8 +49,12 @@ public final class FakeNode implements AutoCloseable {
   }
 
   public FakeNode(long clusterId, int nodeId, ServiceOptions options) {
+    this("127.0.0.1:0", clusterId, nodeId, options);
+  }
+
+  public FakeNode(String address, long clusterId, int nodeId, ServiceOptions options) {
     try {
-      transport = GrpcTransport.listen(TransportOptions.of("127.0.0.1:0", clusterId, nodeId));
+      transport = GrpcTransport.listen(TransportOptions.of(address, clusterId, nodeId));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -59,7 +64,12 @@ public final class FakeNode implements AutoCloseable {
             transport,
             new FakeService(store),
             new MemberServices.Member(
-                admin, lifecycle, () -> status(clusterId, known, removed), () -> replicas, null),
+                admin,
+                lifecycle,
+                () -> status(clusterId, known, removed),
+                () -> replicas,
+                null,
+                () -> clusterIdentity),
             options);
     channel =
         NettyChannelBuilder.forTarget(transport.address()).directExecutor().usePlaintext().build();

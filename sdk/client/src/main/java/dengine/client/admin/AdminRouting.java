@@ -63,6 +63,9 @@ public final class AdminRouting {
   public AdminRouting(LeaderRouting routing, ClientLoop loop) {
     this.routing = routing;
     this.loop = loop;
+    // A stream may have reached a server of the new cluster before that cluster had formed. Its
+    // observer still compares the messages with those of the old one.
+    routing.onReplacement(() -> watches.forEach(FailoverStream::disconnect));
   }
 
   private interface Question<T> {

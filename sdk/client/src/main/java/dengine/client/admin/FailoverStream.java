@@ -174,13 +174,18 @@ final class FailoverStream<M> implements Admin.Watching {
     }
   }
 
-  @Override
-  public void close() {
-    closed = true;
+  /// Ends the current connection. Unless the stream is closed, it opens another. Any thread.
+  void disconnect() {
     ManagedChannel connected = channel;
     if (connected != null) {
       servers.disconnect(connected);
     }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    disconnect();
     boolean stopping = !Thread.currentThread().equals(thread) && interruptUnlessListening();
     end();
     if (stopping) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// Tracks the known servers and chooses one for each call. Calls go to the leader, except reads
 /// that any node may serve. Those stay on one preferred server, so they do not go back in time.
 ///
-/// Owned by the client's event loop, except [#query].
+/// Owned by the client's event loop, except where a method says otherwise.
 public final class LeaderRouting {
 
   private static final System.Logger LOGGER = SafeLogger.of(LeaderRouting.class.getName());
@@ -52,6 +52,8 @@ public final class LeaderRouting {
 
   /// Written by the event loop only.
   private final AtomicInteger replacements = new AtomicInteger();
+
+  private volatile Runnable onReplacement = () -> {};
 
   /// Since when servers of the cluster say that they belong to another one; 0 if none does.
   private long replacedSince;
@@ -205,6 +207,7 @@ public final class LeaderRouting {
     cluster = replacement;
     replacements.incrementAndGet();
     foreignServers.clear();
+    onReplacement.run();
   }
 
   /// Like [#isSameCluster], but accepts a server that does not know its cluster's identity yet. It
@@ -237,6 +240,11 @@ public final class LeaderRouting {
   /// switch mean nothing after it. Any thread.
   public int replacements() {
     return replacements.get();
+  }
+
+  /// Sets what the event loop runs after each switch to a new cluster. Any thread.
+  public void onReplacement(Runnable action) {
+    onReplacement = action;
   }
 
   private boolean isReplaced(String address) {
