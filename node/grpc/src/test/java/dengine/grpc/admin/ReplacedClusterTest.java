@@ -23,7 +23,7 @@ final class ReplacedClusterTest {
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  private final String address = "127.0.0.1:" + TestPorts.port();
+  private final String address = TestPorts.address();
   private FakeNode node;
   private GrpcClient client;
 

@@ -116,7 +116,8 @@ final class FailoverStream<M> implements Admin.Watching {
 
   /// Passes on the messages of one server until its stream ends.
   ///
-  /// @return whether there were any
+  /// @return whether there were any. The news of a replaced cluster counts as one, because the
+  ///     switch may have closed this connection although its server responds.
   private boolean follow(String address, long end) {
     ManagedChannel connected = servers.dial(address, end);
     channel = connected;
@@ -126,6 +127,7 @@ final class FailoverStream<M> implements Admin.Watching {
       if (replacements != servers.replacements()) {
         replacements = servers.replacements();
         observer.onClusterReplaced();
+        any = true;
       }
       // close() may have run before the channel was set, and so not have closed it.
       if (!closed) {
