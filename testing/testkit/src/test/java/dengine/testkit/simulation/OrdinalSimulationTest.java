@@ -49,6 +49,20 @@ final class OrdinalSimulationTest {
   }
 
   @Test
+  void aNodeThatBecameAnInitialMemberJoinsOnceItReachesTheCluster() {
+    var cluster = new OrdinalCluster(TestSeed.get(), Bug.NONE);
+    List.of(1, 2, 3).forEach(id -> cluster.machine(id).start());
+    cluster.await("a write is acknowledged", cluster::isServed);
+    cluster.initialSize = 5;
+    cluster.partition(List.of(4));
+    cluster.machine(4).start();
+
+    settle(cluster);
+
+    assertThat(cluster.simulated.coverage().counts()).containsKey("a cluster is found late");
+  }
+
+  @Test
   @Tag("slow")
   void aBootstrapWithoutASearchIsFound() {
     assertThatThrownBy(() -> simulate(100, Bug.NO_SEARCH, false))
@@ -164,6 +178,9 @@ final class OrdinalSimulationTest {
     for (int step = 0; step < FAULTS; step++) {
       for (int id : order) {
         if (random.nextBoolean() && (id <= 3 || step >= lateUntil || lateUntil % 2 == 0)) {
+          if (id > 3 && cluster.initialSize == 5 && !cluster.machine(id).isUp()) {
+            cluster.partition(List.of(id)); // its first search finds nothing
+          }
           cluster.machine(id).start();
         }
       }
