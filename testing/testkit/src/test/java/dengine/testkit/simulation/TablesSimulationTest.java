@@ -72,15 +72,20 @@ final class TablesSimulationTest {
 
   @ParameterizedTest
   @CsvSource({
-    "NO_CONDITION_ON_THE_HEAD, not serial|not stored|applied but rejected|events differ",
+    "NO_CONDITION_ON_THE_HEAD, not serial|not stored|but rejected|events differ|never fired",
     "RESPONSE_BEFORE_COMMIT, not stored|not serial",
     "PENDING_WRITES_KEPT, not serial|not stored|totals differ",
     "RESULT_APART_FROM_ROWS, applied twice"
   })
   @Tag("slow")
   void injectedBugIsFound(TablesBug bug, String message) {
-    assertThat(batch(bug, false).runHere(SEEDS_TO_FIND_A_BUG))
-        .hasValueSatisfying(failure -> assertThat(failure.cause()).hasMessageFindingMatch(message));
+    SimulationBatch.Failure failure = batch(bug, false).runHere(SEEDS_TO_FIND_A_BUG).orElseThrow();
+
+    assertThat(failure.cause()).hasMessageFindingMatch(message);
+    var withoutTheBug =
+        new SimulationBatch(
+            cluster -> new TablesWorkload(cluster, TablesBug.NONE), failure.plan(), false);
+    assertThat(withoutTheBug.runHere(1)).isEmpty();
   }
 
   private static Map<String, Long> eventsOf(int seeds, boolean twice) {
