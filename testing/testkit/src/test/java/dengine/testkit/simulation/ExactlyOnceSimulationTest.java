@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.logging.Level;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ExactlyOnceSimulationTest {
 
   private static final int SEEDS = TestSeed.count(80);
+  private static final int MAX_EXTRA_SEEDS = 300;
   private static final int SEEDS_TO_FIND_A_BUG = 500;
   private static final Logger ENGINE = Logger.getLogger("dengine");
 
@@ -185,14 +187,21 @@ final class ExactlyOnceSimulationTest {
     return new SubmittedCommands(cluster, new EnvelopeTap(cluster.coverage(), bug)::wrap);
   }
 
+  /// Runs the usual seeds, and then more while a rare event is missing. The rarest occurs in one of
+  /// about 50 runs, so the usual seeds alone would miss it after one in five changes to the engine.
   private static Map<String, Long> eventsOf(SystemUnderTest system) {
     SimulationBatch batch = new SimulationBatch(system, RunPlan.of(TestSeed.get()), false);
-    batch
-        .runHere(SEEDS)
-        .ifPresent(
-            failure -> {
-              throw new AssertionError("seed " + failure.plan().seed(), failure.cause());
-            });
+    for (int seeds = SEEDS; seeds <= SEEDS + MAX_EXTRA_SEEDS; seeds += 20) {
+      batch
+          .runHere(seeds)
+          .ifPresent(
+              failure -> {
+                throw new AssertionError("seed " + failure.plan().seed(), failure.cause());
+              });
+      if (batch.batchStatistics().marks().keySet().containsAll(List.of(RARE_EVENTS))) {
+        break;
+      }
+    }
     return batch.batchStatistics().marks();
   }
 
