@@ -16,6 +16,7 @@ import dengine.machine.service.ServiceEntry;
 import dengine.tables.release.SchemaFiles;
 import dengine.tables.runner.Definition;
 import dengine.tables.runner.Payload;
+import dengine.tables.runner.PurgeStep;
 import dengine.tables.schema.Compatibility;
 import dengine.tables.schema.KeyFormat;
 import dengine.tables.schema.MessageTypes;
@@ -105,6 +106,9 @@ public final class TableFormats {
             new Payload.OfConsumer(new ServiceEntry.AddConsumer("mail", 1)),
             new Payload.OfConsumer(new ServiceEntry.RemoveConsumer("mail")),
             new Payload.OfPause(true),
+            new Payload.OfRows(true, utf8("{}")),
+            new Payload.OfDrop(true, false, "items"),
+            new Payload.OfPurge(PurgeStep.FIRST),
             new Payload.OfTimer("expiry", true))
         .map(Payload::encode)
         .toList();
@@ -112,10 +116,15 @@ public final class TableFormats {
 
   private static boolean payload(byte[] input) throws IOException {
     Payload payload = Payload.decode(input);
-    // These two have arrays, so they never equal their copies.
-    return payload instanceof Payload.Call
-        || payload instanceof Payload.OfIndex
-        || requireSame(payload, () -> Payload.decode(payload.encode()));
+    byte[] encoded = payload.encode();
+    return switch (payload) {
+      // Without a user and a key, it is encoded as its JSON, and the input's may be any bytes.
+      case Payload.Call _ -> true;
+      // These have arrays, so they never equal their copies.
+      case Payload.OfIndex _, Payload.OfRows _, Payload.OfPurge _ ->
+          requireSame(encoded, () -> Payload.decode(encoded).encode());
+      default -> requireSame(payload, () -> Payload.decode(encoded));
+    };
   }
 
   private static byte[] sealed(byte[] file) {
