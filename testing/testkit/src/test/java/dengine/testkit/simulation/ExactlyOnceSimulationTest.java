@@ -15,6 +15,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
@@ -66,15 +68,13 @@ final class ExactlyOnceSimulationTest {
   @Test
   @Tag("slow")
   void simpleMachineAppliesEachCommandOnce() {
-    assertThat(eventsOf(simple(Bug.NONE))).containsKeys(RARE_EVENTS);
+    simulate(simple(Bug.NONE));
   }
 
   @Test
   @Tag("slow")
   void machineWithItsOwnStorageAppliesEachCommandOnceAcrossRestarts() {
-    assertThat(eventsOf(durable(Bug.NONE)))
-        .containsKeys(RARE_EVENTS)
-        .containsKeys("restarted ahead of the snapshot", "restarted behind the snapshot");
+    simulate(durable(Bug.NONE), "restarted ahead of the snapshot", "restarted behind the snapshot");
   }
 
   @ParameterizedTest
@@ -189,20 +189,20 @@ final class ExactlyOnceSimulationTest {
 
   /// Runs the usual seeds, and then more while a rare event is missing. The rarest occurs in one of
   /// about 50 runs, so the usual seeds alone would miss it after one in five changes to the engine.
-  private static Map<String, Long> eventsOf(SystemUnderTest system) {
-    SimulationBatch batch = new SimulationBatch(system, RunPlan.of(TestSeed.get()), false);
-    for (int seeds = SEEDS; seeds <= SEEDS + MAX_EXTRA_SEEDS; seeds += 20) {
+  private static void simulate(SystemUnderTest system, String... otherRareEvents) {
+    Set<String> missing = new TreeSet<>(List.of(RARE_EVENTS));
+    missing.addAll(List.of(otherRareEvents));
+    for (int i = 0; i < SEEDS + (missing.isEmpty() ? 0 : MAX_EXTRA_SEEDS); i++) {
+      SimulationBatch batch = new SimulationBatch(system, RunPlan.of(TestSeed.get() + i), false);
       batch
-          .runHere(seeds)
+          .runHere(1)
           .ifPresent(
               failure -> {
                 throw new AssertionError("seed " + failure.plan().seed(), failure.cause());
               });
-      if (batch.batchStatistics().marks().keySet().containsAll(List.of(RARE_EVENTS))) {
-        break;
-      }
+      missing.removeAll(batch.batchStatistics().marks().keySet());
     }
-    return batch.batchStatistics().marks();
+    assertThat(missing).as("events that never occurred").isEmpty();
   }
 
   private static Throwable firstFailure(SystemUnderTest system) {

@@ -51,6 +51,7 @@ final class OrdinalSimulationTest {
   @Test
   void aNodeThatBecameAnInitialMemberJoinsOnceItReachesTheCluster() {
     var cluster = new OrdinalCluster(TestSeed.get(), Bug.NONE);
+    IDS.forEach(id -> cluster.machine(id).use(cluster.simulated.parameters().healed()));
     List.of(1, 2, 3).forEach(id -> cluster.machine(id).start());
     cluster.await("a write is acknowledged", cluster::isServed);
     cluster.initialSize = 5;
@@ -178,8 +179,9 @@ final class OrdinalSimulationTest {
     for (int step = 0; step < FAULTS; step++) {
       for (int id : order) {
         if (random.nextBoolean() && (id <= 3 || step >= lateUntil || lateUntil % 2 == 0)) {
-          if (id > 3 && cluster.initialSize == 5 && !cluster.machine(id).isUp()) {
-            cluster.partition(List.of(id)); // its first search finds nothing
+          boolean isRaised = id > 3 && cluster.initialSize == 5;
+          if (isRaised && !cluster.machine(id).isUp() && random.nextBoolean()) {
+            cluster.partition(List.of(id)); // if it has no data, its first search finds nothing
           }
           cluster.machine(id).start();
         }

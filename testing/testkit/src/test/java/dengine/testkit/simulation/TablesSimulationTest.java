@@ -72,7 +72,7 @@ final class TablesSimulationTest {
 
   @ParameterizedTest
   @CsvSource({
-    "NO_CONDITION_ON_THE_HEAD, not serial|not stored|but rejected|events differ|never fired",
+    "NO_CONDITION_ON_THE_HEAD, not serial|not stored|but rejected|events differ|never fired: Step",
     "RESPONSE_BEFORE_COMMIT, not stored|not serial",
     "PENDING_WRITES_KEPT, not serial|not stored|totals differ",
     "RESULT_APART_FROM_ROWS, applied twice"
