@@ -30,7 +30,10 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2FrameTypes;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -324,19 +327,55 @@ final class DirectCallTest {
     service = (request, caller) -> caller.setOnCancelHandler(cancelled::release);
 
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), transport.port())) {
-      DataOutputStream out = new DataOutputStream(socket.getOutputStream());
-      out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-      writeFrame(out, Http2FrameTypes.SETTINGS, 0, 0, "");
+      DataOutputStream out = startHttp2(socket);
       int stream = 1;
       for (String timeout : List.of("1H", "60m", "20m")) {
         writeFrame(out, Http2FrameTypes.HEADERS, 4, stream, headerBlock(timeout));
         writeFrame(out, Http2FrameTypes.DATA, 1, stream, "\0".repeat(5));
         stream += 2;
       }
+      // One write, so that no deadline can pass between a request's headers and its message.
+      out.flush();
 
       assertThat(cancelled.tryAcquire(2, 30, TimeUnit.SECONDS)).isTrue();
       assertThat(cancelled.availablePermits()).isZero();
       assertThat(direct).isTrue();
+    }
+  }
+
+  @Test
+  void aRequestIsResetIfItsDeadlinePassesBeforeItsMessageArrives() throws Exception {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), transport.port())) {
+      socket.setSoTimeout(30_000);
+      DataOutputStream out = startHttp2(socket);
+      writeFrame(out, Http2FrameTypes.HEADERS, 4, 1, headerBlock("1H"));
+      writeFrame(out, Http2FrameTypes.HEADERS, 4, 3, headerBlock("20m"));
+      out.flush();
+
+      DataInputStream in = new DataInputStream(socket.getInputStream());
+      assertThat(readUntil(Http2FrameTypes.RST_STREAM, in)).as("the stream").isEqualTo(3);
+      assertThat(Http2Error.valueOf(in.readInt())).isEqualTo(Http2Error.CANCEL);
+    }
+  }
+
+  /// A buffered stream that starts with the client's connection preface.
+  private static DataOutputStream startHttp2(Socket socket) throws IOException {
+    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
+    out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+    writeFrame(out, Http2FrameTypes.SETTINGS, 0, 0, "");
+    return out;
+  }
+
+  /// Skips to the body of the next frame of this type, and returns the id of its stream.
+  private static int readUntil(byte type, DataInputStream in) throws IOException {
+    while (true) {
+      int lengthAndType = in.readInt();
+      in.skipNBytes(1); // the flags
+      int stream = in.readInt();
+      if ((byte) lengthAndType == type) {
+        return stream;
+      }
+      in.skipNBytes(lengthAndType >>> 8);
     }
   }
 
