@@ -118,7 +118,8 @@ public final class TableFormats {
     Payload payload = Payload.decode(input);
     byte[] encoded = payload.encode();
     return switch (payload) {
-      // Without a user and a key, it is encoded as its JSON, and the input's may be any bytes.
+      // A call without a user or a key is encoded as its bare JSON. Here that JSON is arbitrary
+      // bytes, which may decode as another kind of payload.
       case Payload.Call _ -> true;
       // These have arrays, so they never equal their copies.
       case Payload.OfIndex _, Payload.OfRows _, Payload.OfPurge _ ->
