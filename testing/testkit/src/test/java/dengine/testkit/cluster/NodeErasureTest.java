@@ -29,6 +29,7 @@ import dengine.operations.erase.NodeEraser;
 import dengine.storage.Disk;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.StorageOptions;
+import dengine.tables.stored.StoredTables;
 import dengine.testkit.simulation.disk.ForwardingDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -182,6 +183,8 @@ final class NodeErasureTest {
     var site = Service.transactional("site", Site.class);
     try (var node = EmbeddedEngine.builder(EngineConfig.of(other)).service(site).start()) {
       node.waitReady(HANG);
+      // Until its first write, a service has nothing to purge.
+      await().atMost(HANG).until(() -> storedServices(node).contains("site"));
       var tables = EngineTables.of(node);
       var doubts = tables.all().getFirst().monitor().doubts;
       doubts.diverged(node.nodeId(), 0);
@@ -214,6 +217,12 @@ final class NodeErasureTest {
 
     assertThat(remaining.join()).isEmpty();
     assertThat(node.replicas().agreedIndex()).isGreaterThanOrEqualTo(written.get());
+  }
+
+  private static List<String> storedServices(EmbeddedEngine node) {
+    try (var rows = node.store().rows()) {
+      return StoredTables.services(rows);
+    }
   }
 
   private void assertErases() {
