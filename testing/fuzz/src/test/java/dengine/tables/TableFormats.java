@@ -120,9 +120,9 @@ public final class TableFormats {
     return switch (payload) {
       // A call without a user or a key is encoded as its bare JSON. Here that JSON is arbitrary
       // bytes, which may decode as another kind of payload.
-      case Payload.Call _ -> true;
+      case Payload.Call call when call.user().isEmpty() && call.key().length == 0 -> true;
       // These have arrays, so they never equal their copies.
-      case Payload.OfIndex _, Payload.OfRows _, Payload.OfPurge _ ->
+      case Payload.Call _, Payload.OfIndex _, Payload.OfRows _, Payload.OfPurge _ ->
           requireSame(encoded, () -> Payload.decode(encoded).encode());
       default -> requireSame(payload, () -> Payload.decode(encoded));
     };
