@@ -334,7 +334,7 @@ final class DirectCallTest {
         writeFrame(out, Http2FrameTypes.DATA, 1, stream, "\0".repeat(5));
         stream += 2;
       }
-      // One write, so that no deadline can pass between a request's headers and its message.
+      // One write, so that the server cannot check deadlines between the frames of a request.
       out.flush();
 
       assertThat(cancelled.tryAcquire(2, 30, TimeUnit.SECONDS)).isTrue();
