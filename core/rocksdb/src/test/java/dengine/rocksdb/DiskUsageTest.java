@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -201,9 +202,13 @@ final class DiskUsageTest {
 
   @Test
   void aFullStoreFreesTheSpaceOfDeletedKeysAutomatically() {
+    AtomicBoolean askedForSnapshot = new AtomicBoolean();
+    store.onSnapshotOutdated(() -> askedForSnapshot.set(true));
     TestStores.fill(store, 20, MIB);
     free.set(250 * MIB);
     await().atMost(HANG).until(() -> store.capacity().percent() >= 100);
+    // The reclaimer samples the size of the data. Its request shows that it saw the full store.
+    await().atMost(HANG).untilTrue(askedForSnapshot);
 
     deleteKeys(20);
     compactHistory();
