@@ -51,6 +51,7 @@ class FailureTest {
   void corruptBlocksAreRejectedWhenTheyAreRead() throws Exception {
     try (RocksStore store = open()) {
       FixedLog.applyUpTo(store, 3000);
+      store.defragment(); // otherwise background compactions decide which block is corrupted
     }
     Path largest =
         Collections.max(tables(), Comparator.comparingLong(file -> file.toFile().length()));
