@@ -3,12 +3,14 @@ package dengine.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.StorageException;
 import dengine.raft.ClusterVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +30,19 @@ final class ClusterVersionTest extends SumsFixture {
     Configuration first = onLeader(Node::membership);
     assertThat(first.index()).isEqualTo(1);
     assertThat(first.membership().version()).isEqualTo(SECOND);
+  }
+
+  @Test
+  void aHoldDoesNotKeepANewClusterAtTheOldestVersionIfItsFirstReportsAreLost() {
+    settings = builder -> builder.autoUpgrade(false);
+    // Longer than the first election takes, and shorter than the interval between two reports.
+    long end = System.nanoTime() + Duration.ofMillis(900).toNanos();
+    network.lose(message -> PeerReport.isCarriedBy(message) && System.nanoTime() - end < 0);
+
+    runAll(1, 2);
+
+    write("3");
+    assertThat(onLeader(Node::membership).membership().version()).isEqualTo(SECOND);
   }
 
   @Test

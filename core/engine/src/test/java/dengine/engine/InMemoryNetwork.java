@@ -5,12 +5,18 @@ import dengine.raft.Message;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
-/// Connects nodes in one JVM. A test can cut a node off.
+/// Connects nodes in one JVM. A test can cut a node off, or lose messages.
 public final class InMemoryNetwork {
 
   private final Map<Integer, Transport.Receiver> receivers = new ConcurrentHashMap<>();
   private final Set<Integer> cutOff = ConcurrentHashMap.newKeySet();
+  private volatile Predicate<Message> isLost = message -> false;
+
+  void lose(Predicate<Message> isLost) {
+    this.isLost = isLost;
+  }
 
   void cutOff(int node) {
     cutOff.add(node);
@@ -30,7 +36,8 @@ public final class InMemoryNetwork {
       @Override
       public void send(int to, Message message) {
         Receiver receiver = receivers.get(to);
-        if (receiver != null && !cutOff.contains(self) && !cutOff.contains(to)) {
+        boolean isCutOff = cutOff.contains(self) || cutOff.contains(to);
+        if (receiver != null && !isCutOff && !isLost.test(message)) {
           receiver.received(self, message);
         }
       }

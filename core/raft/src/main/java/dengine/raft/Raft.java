@@ -38,6 +38,7 @@ public final class Raft {
   private final LogCompaction logCompaction;
   private final DiskBootstrap diskBootstrap;
   private boolean stopped;
+  private boolean campaignsPostponed;
 
   /// Whether a node may take part in elections and replication as soon as it starts.
   public enum Bootstrap {
@@ -159,6 +160,15 @@ public final class Raft {
   /// @param held whether to keep the current version anyway, unless the cluster is new
   public void permitVersion(ClusterVersion supported, boolean held) {
     reconfiguration.permitVersion(supported, held);
+  }
+
+  /// Sets whether this node starts no election for now. It still votes.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public void postponeCampaigns(boolean postponed) {
+    campaignsPostponed = postponed;
   }
 
   /// Sets whether the state machine is out of service until it gets a snapshot. The node then still
@@ -457,7 +467,8 @@ public final class Raft {
 
   private boolean mayCampaign() {
     long lastResort = LAST_RESORT_TIMEOUTS * state.options().electionTimeout().toNanos();
-    return !logCompaction.isInstalling()
+    return !campaignsPostponed
+        && !logCompaction.isInstalling()
         && (!state.isQuarantined() || state.leaderSilence() >= lastResort);
   }
 

@@ -56,6 +56,9 @@ final class VersionNegotiation {
   private long replayedAt;
   private boolean isHeld;
 
+  /// When this node started or, if that was later, when the cluster recognized its disk.
+  private long recognizedAt;
+
   VersionNegotiation(
       int self,
       Raft raft,
@@ -68,6 +71,7 @@ final class VersionNegotiation {
     this.clock = clock;
     this.startedAt = clock.nanoTime();
     this.replayedAt = startedAt;
+    this.recognizedAt = startedAt;
     this.replayEnd = raft.applied() < raft.last().index() ? raft.last().index() : 0;
     this.self = self;
     this.raft = raft;
@@ -118,11 +122,23 @@ final class VersionNegotiation {
     upgrades.removeIf(upgrade -> finish(upgrade, committed));
     isHeld = held && upgrades.isEmpty();
     raft.permitVersion(supported, isHeld || replaying);
+    if (!raft.isRecognised()) {
+      recognizedAt = clock.nanoTime();
+    }
+    raft.postponeCampaigns(isHeld && awaitsFirstReports());
     if (!logged.isAtLeast(committed)) {
       logged = committed;
       LOG.log(
           Logger.Level.INFO, () -> "node=" + self + " event=cluster-version version=" + committed);
     }
+  }
+
+  /// A first leader that lacks a report starts the cluster at the oldest version, and a hold would
+  /// keep it there. The wait is limited, because releases up to 0.2.0 send no reports.
+  private boolean awaitsFirstReports() {
+    return raft.last().index() == 0
+        && clock.nanoTime() - recognizedAt < FIRST_REPORT_NANOS
+        && peers().stream().anyMatch(peer -> reportOf(peer).isEmpty());
   }
 
   private List<Integer> peers() {

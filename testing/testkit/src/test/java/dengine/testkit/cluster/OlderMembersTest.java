@@ -60,6 +60,7 @@ final class OlderMembersTest {
   }
 
   @Test
+  @Tag("medium")
   void withAMemberOfTheFirstReleaseNewerCommandsAreRejectedAndKeepUsesTheRemainingTime() {
     Client client = start(false);
     client.put("k", "1", Duration.ofHours(1));
