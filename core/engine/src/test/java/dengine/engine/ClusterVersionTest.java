@@ -7,10 +7,12 @@ import dengine.engine.replica.PeerReport;
 import dengine.engine.replica.SupportedVersions;
 import dengine.engine.spi.StorageException;
 import dengine.raft.ClusterVersion;
+import dengine.raft.Message;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -35,9 +37,15 @@ final class ClusterVersionTest extends SumsFixture {
   @Test
   void aHoldDoesNotKeepANewClusterAtTheOldestVersionIfItsFirstReportsAreLost() {
     settings = builder -> builder.autoUpgrade(false);
-    // Longer than the first election takes, and shorter than the interval between two reports.
-    long end = System.nanoTime() + Duration.ofMillis(900).toNanos();
-    network.lose(message -> PeerReport.isCarriedBy(message) && System.nanoTime() - end < 0);
+    long outage = Duration.ofMillis(900).toNanos(); // longer than an election timeout
+    AtomicLong metAt = new AtomicLong(System.nanoTime());
+    network.lose(
+        message -> {
+          if (message instanceof Message.Introduce) {
+            metAt.set(System.nanoTime());
+          }
+          return PeerReport.isCarriedBy(message) && System.nanoTime() - metAt.get() < outage;
+        });
 
     runAll(1, 2);
 

@@ -38,7 +38,7 @@ public final class Raft {
   private final LogCompaction logCompaction;
   private final DiskBootstrap diskBootstrap;
   private boolean stopped;
-  private boolean campaignsPostponed;
+  private boolean firstElectionPostponed;
 
   /// Whether a node may take part in elections and replication as soon as it starts.
   public enum Bootstrap {
@@ -162,13 +162,13 @@ public final class Raft {
     reconfiguration.permitVersion(supported, held);
   }
 
-  /// Sets whether this node starts no election for now. It still votes.
+  /// Sets whether this node starts no election while its log is empty. It still votes.
   ///
   /// @hidden
   @ApiStatus.Internal
   @SuppressWarnings({"exports", "InvalidBlockTag"})
-  public void postponeCampaigns(boolean postponed) {
-    campaignsPostponed = postponed;
+  public void postponeFirstElection(boolean postponed) {
+    firstElectionPostponed = postponed;
   }
 
   /// Sets whether the state machine is out of service until it gets a snapshot. The node then still
@@ -467,7 +467,7 @@ public final class Raft {
 
   private boolean mayCampaign() {
     long lastResort = LAST_RESORT_TIMEOUTS * state.options().electionTimeout().toNanos();
-    return !campaignsPostponed
+    return !(firstElectionPostponed && state.log().lastIndex() == 0)
         && !logCompaction.isInstalling()
         && (!state.isQuarantined() || state.leaderSilence() >= lastResort);
   }

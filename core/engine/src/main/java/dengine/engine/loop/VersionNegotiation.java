@@ -125,7 +125,7 @@ final class VersionNegotiation {
     if (!raft.isRecognised()) {
       recognizedAt = clock.nanoTime();
     }
-    raft.postponeCampaigns(isHeld && awaitsFirstReports());
+    raft.postponeFirstElection(isHeld && awaitsFirstReports());
     if (!logged.isAtLeast(committed)) {
       logged = committed;
       LOG.log(
@@ -136,8 +136,7 @@ final class VersionNegotiation {
   /// A first leader that lacks a report starts the cluster at the oldest version, and a hold would
   /// keep it there. The wait is limited, because releases up to 0.2.0 send no reports.
   private boolean awaitsFirstReports() {
-    return raft.last().index() == 0
-        && clock.nanoTime() - recognizedAt < FIRST_REPORT_NANOS
+    return clock.nanoTime() - recognizedAt < FIRST_REPORT_NANOS
         && peers().stream().anyMatch(peer -> reportOf(peer).isEmpty());
   }
 
