@@ -161,13 +161,12 @@ final class ServiceHttpTest {
   void keysHaveAShareOfTheQuotaAndDoNotBlockACleanup() {
     try (var nodes = new ShopNodes(directory, 1, "limits.max_data_size", "4MiB")) {
       var shop = nodes.engines.get(1).service(nodes.service);
-      for (String item : List.of("x".repeat(100_000), "x".repeat(1000), "x")) {
-        assertThatThrownBy(
-                () ->
-                    IntStream.range(0, 1000)
-                        .forEach(_ -> shop.submit(new Order(item, 1, Optional.empty()))))
-            .isInstanceOf(QuotaExceededException.class);
-      }
+      // The last orders are small, because the feed frees the space of events in the background.
+      Order large = new Order("x".repeat(100_000), 1, Optional.empty());
+      Order small = new Order("x".repeat(1000), 1, Optional.empty());
+      IntStream.range(0, 35).forEach(_ -> shop.submit(large));
+      assertThatThrownBy(() -> IntStream.range(0, 1000).forEach(_ -> shop.submit(small)))
+          .isInstanceOf(QuotaExceededException.class);
       long last = shop.query(new ShopNodes.Count());
       assertThat(nodes.call(1, "commands/Order", TEA, KEY, "a")).startsWith("507");
 
