@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -36,6 +37,7 @@ import org.rocksdb.RocksDBException;
 /// Confined to the calling thread.
 final class StateErasure {
   private static final long POLL_NANOS = 10_000_000;
+  private static final int POLLS_PER_PURGE = 100;
   private static final int INDEX_ENTRIES_PER_STEP = 4096;
 
   private final FileRewrite rewrite;
@@ -183,8 +185,12 @@ final class StateErasure {
           .filter(name -> name.contains(".sst") || isManifest(name))
           .forEach(left::add);
     }
+    AtomicInteger polls = new AtomicInteger();
     BooleanSupplier areGone =
         () -> {
+          if (polls.getAndIncrement() % POLLS_PER_PURGE == 0) {
+            purgeObsoleteFiles();
+          }
           liveFiles().forEach(left::remove);
           left.removeIf(name -> Files.notExists(database.path.resolve(name)));
           return left.isEmpty();
@@ -194,6 +200,17 @@ final class StateErasure {
           "%d old files in %s are still in use, such as %s"
               .formatted(left.size(), database.path, left.iterator().next()));
     }
+  }
+
+  /// If a lookup was the last to use a file, RocksDB keeps it until the next flush or compaction.
+  /// It also looks for such files when deletions are enabled again. It counts the two calls, so an
+  /// open view keeps its files.
+  private void purgeObsoleteFiles() {
+    rewrite.run(
+        unused -> {
+          database.db.disableFileDeletions();
+          database.db.enableFileDeletions();
+        });
   }
 
   private List<String> liveFiles() {

@@ -68,6 +68,22 @@ final class StateErasureTest {
     assertErases();
   }
 
+  /// RocksDB leaves such a file behind if a lookup was the last to use it.
+  @Test
+  void anObsoleteFileThatNothingUsesIsDeleted() throws IOException {
+    writeSecret(TestStores.PARTS);
+    String name =
+        VALUE.filesIn(directory).stream().filter(it -> it.endsWith(".sst")).findAny().orElseThrow();
+    Path obsolete = Path.of(directory + name);
+    byte[] contents = Files.readAllBytes(obsolete);
+    deleteSecret();
+    assertErases();
+
+    Files.write(obsolete, contents);
+
+    assertErases();
+  }
+
   @Test
   void aFullDiskFailsTheErasureButNotTheStore() {
     writeSecret(TestStores.PARTS);
