@@ -58,6 +58,7 @@ final class SiteCheck {
         """);
     browser.sees(".part-title", "Reference");
     browser.click(".chapter a", "Internals");
+    arriveAt("manual/docs/internals/README.html");
     browser.click(".chapter a", "Disk formats");
     arriveAt("manual/docs/internals/disk-formats.html");
   }
