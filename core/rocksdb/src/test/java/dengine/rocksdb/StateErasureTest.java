@@ -2,8 +2,10 @@ package dengine.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dengine.api.Bytes;
+import dengine.engine.spi.StateMachine.View;
 import dengine.fixtures.Secret;
 import dengine.kv.Command;
 import dengine.kv.CompactCommand;
@@ -13,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -81,6 +84,34 @@ final class StateErasureTest {
 
     Files.write(obsolete, contents);
 
+    assertErases();
+  }
+
+  @Test
+  void aSnapshotThatBeginsDuringTheErasureKeepsItsFiles(@TempDir Path other) throws IOException {
+    writeSecret(TestStores.PARTS);
+    deleteSecret();
+    List<View> views = new ArrayList<>();
+    Runnable beginSnapshot = () -> views.add(store.view().orElseThrow());
+
+    // With so little patience, an attempt can end before it asks for a snapshot.
+    List<String> remaining =
+        await()
+            .pollInSameThread()
+            .atMost(HANG)
+            .until(
+                () ->
+                    store.erase(store.revision(), Duration.ofMillis(20), beginSnapshot).remaining(),
+                unused -> !views.isEmpty());
+
+    try (View view = views.getFirst();
+        RocksStore copy = TestStores.open(other.resolve("copy"), TestStores.PARTS)) {
+      long index = store.revision();
+      copy.restoreParts(
+          DirectoryParts.of(view, other), index, TestBatch.termOf(index), TestBatch.timeOf(index));
+      assertThat(copy.stateHash()).isEqualTo(store.stateHash());
+    }
+    assertThat(remaining).singleElement().asString().contains("still in use");
     assertErases();
   }
 
