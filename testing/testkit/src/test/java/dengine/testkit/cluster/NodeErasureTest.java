@@ -190,10 +190,16 @@ final class NodeErasureTest {
       doubts.diverged(node.nodeId(), 0);
       await().until(doubts::awaitsRewind);
 
-      assertThat(EngineTables.data(node).purge(HANG, Duration.ZERO).join())
-          .singleElement()
-          .asString()
-          .contains("moved back");
+      // A purge is retried until its deadline, and then reports the last rejection.
+      Duration deadline = Duration.ofMillis(500);
+      await()
+          .atMost(HANG)
+          .untilAsserted(
+              () ->
+                  assertThat(EngineTables.data(node).purge(deadline, Duration.ZERO).join())
+                      .singleElement()
+                      .asString()
+                      .contains("moved back"));
 
       doubts.recovered(node.nodeId(), node.node().appliedIndex());
       await().until(() -> EngineTables.data(node).purge(HANG, Duration.ZERO).join().isEmpty());
