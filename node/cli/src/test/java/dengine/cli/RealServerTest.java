@@ -254,7 +254,8 @@ final class RealServerTest {
 
   @Test
   void anImpossibleTransferSaysWhyAndANeedlessOneSaysSo() {
-    assertThat(shell.run("transfer", "1", "-o", "value")).isZero();
+    // One timeout covers several calls, which are slow while the JVM is loading its classes.
+    assertThat(shell.run("transfer", "1", "-o", "value", "--timeout", "60s")).isZero();
     assertThat(shell.out).isEqualTo("1\n");
     assertThat(shell.err).isEqualTo("dengine: node 1 is already the leader\n");
 
