@@ -25,8 +25,7 @@ final class NodeSupervisor implements DestructionAwareBeanPostProcessor, Priorit
 
   private final ApplicationContext context;
 
-  /// Each future completes when Spring is about to close the node.
-  private final Map<EmbeddedNode, CompletableFuture<Void>> nodes = new ConcurrentHashMap<>();
+  private final Map<EmbeddedNode, Supervision> nodes = new ConcurrentHashMap<>();
 
   /// Remembered, because a closed context cannot be asked.
   private volatile boolean hasRunner;
@@ -46,17 +45,14 @@ final class NodeSupervisor implements DestructionAwareBeanPostProcessor, Priorit
     if (bean instanceof EmbeddedNode node
         && context.containsLocalBean(name)
         && context.isSingleton(name)) {
-      CompletableFuture<Void> released = new CompletableFuture<>();
-      if (nodes.putIfAbsent(node, released) == null) {
+      Supervision supervision = new Supervision(node);
+      if (nodes.putIfAbsent(node, supervision) == null) {
         // The starter's own node already has it. The others could not get it before they started.
         node.addProbe(context.getBean(SpringProbe.class));
         hasRunner =
             Stream.<Class<?>>of(ApplicationRunner.class, CommandLineRunner.class)
                 .anyMatch(type -> context.getBeanNamesForType(type, true, false).length > 0);
-        Thread thread = new Thread(() -> supervise(node, released), "dengine-keep-alive");
-        thread.setDaemon(!keepsJvmAlive(node));
-        thread.start();
-        guardExit(node, thread, released);
+        supervision.start();
       }
     }
     return bean;
@@ -69,10 +65,9 @@ final class NodeSupervisor implements DestructionAwareBeanPostProcessor, Priorit
 
   @Override
   public void postProcessBeforeDestruction(Object bean, String name) {
-    CompletableFuture<Void> released =
-        bean instanceof EmbeddedNode node ? nodes.remove(node) : null;
-    if (released != null) {
-      released.complete(null);
+    Supervision supervision = bean instanceof EmbeddedNode node ? nodes.remove(node) : null;
+    if (supervision != null) {
+      supervision.released.complete(null);
     }
   }
 
@@ -89,8 +84,15 @@ final class NodeSupervisor implements DestructionAwareBeanPostProcessor, Priorit
   /// Whether no node has stopped, unless Spring closed it. It does not call `terminated()`, because
   /// a node keeps each of those futures until it stops.
   boolean areLive() {
-    return nodes.keySet().stream()
-        .noneMatch(node -> node.lifecycle().state().phase() == NodeState.Phase.STOPPED);
+    boolean areLive = true;
+    for (Supervision supervision : nodes.values()) {
+      if (supervision.node.lifecycle().state().phase() == NodeState.Phase.STOPPED) {
+        // The caller may be the JVM's last thread, and end before the supervisor wakes up.
+        supervision.guardExitAfterStop();
+        areLive = false;
+      }
+    }
+    return areLive;
   }
 
   /// A batch job with a private node must end with its work. An application with probes and without
@@ -108,43 +110,73 @@ final class NodeSupervisor implements DestructionAwareBeanPostProcessor, Priorit
             .orElse(true);
   }
 
-  /// Looks at the node again when the thread that has started it ends, usually with `main`. By then
-  /// it may have failed, or peers may have joined it.
-  private void guardExit(EmbeddedNode node, Thread supervisor, CompletableFuture<Void> released) {
-    Thread starter = Thread.currentThread();
-    Runnable guard =
-        () -> {
-          try {
-            if (!starter.isDaemon()) {
-              starter.join();
-            }
-            if (keepsJvmAlive(node) || hasFailed(node)) {
-              supervisor.join();
-            }
-            if (hasFailed(node) && !released.isDone()) {
-              FailureExit.afterOtherThreads();
-            }
-          } catch (InterruptedException closedByTheApplication) {
-            Thread.currentThread().interrupt();
-          }
-        };
-    Thread thread = new Thread(guard, FailureExit.THREAD);
-    thread.setDaemon(false);
-    thread.start();
-    var unused = released.thenRun(thread::interrupt);
-  }
+  /// The threads that watch one node.
+  private final class Supervision {
+    private final EmbeddedNode node;
+    private final Thread supervisor;
 
-  private static boolean hasFailed(EmbeddedNode node) {
-    return node.node().condition().cause().isPresent();
-  }
+    /// Completes when Spring is about to close the node.
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
 
-  private void supervise(EmbeddedNode node, CompletableFuture<Void> released) {
-    // The node has already logged its failure.
-    CompletableFuture.anyOf(released, node.terminated()).exceptionally(failure -> null).join();
-    if (!released.isDone()) {
-      // The first guard has ended with `main` if the node was private and running then.
-      guardExit(node, Thread.currentThread(), released);
-      AvailabilityChangeEvent.publish(context, node, LivenessState.BROKEN);
+    private volatile boolean isGuardedAfterStop;
+
+    Supervision(EmbeddedNode node) {
+      this.node = node;
+      this.supervisor = new Thread(this::supervise, "dengine-keep-alive");
+    }
+
+    void start() {
+      supervisor.setDaemon(!keepsJvmAlive(node));
+      supervisor.start();
+      guardExit();
+    }
+
+    /// The first guard has ended with `main` if the node was private and running then. Concurrent
+    /// callers may each start a guard, because none may return before there is one.
+    void guardExitAfterStop() {
+      if (!isGuardedAfterStop && hasFailed()) {
+        guardExit();
+        isGuardedAfterStop = true;
+      }
+    }
+
+    /// Looks at the node again when the calling thread ends, usually with `main`. By then it may
+    /// have failed, or peers may have joined it.
+    private void guardExit() {
+      Thread starter = Thread.currentThread();
+      Runnable guard =
+          () -> {
+            try {
+              if (!starter.isDaemon()) {
+                starter.join();
+              }
+              if (keepsJvmAlive(node) || hasFailed()) {
+                supervisor.join();
+              }
+              if (hasFailed() && !released.isDone()) {
+                FailureExit.afterOtherThreads();
+              }
+            } catch (InterruptedException closedByTheApplication) {
+              Thread.currentThread().interrupt();
+            }
+          };
+      Thread thread = new Thread(guard, FailureExit.THREAD);
+      thread.setDaemon(false);
+      thread.start();
+      var unused = released.thenRun(thread::interrupt);
+    }
+
+    private boolean hasFailed() {
+      return node.node().condition().cause().isPresent();
+    }
+
+    private void supervise() {
+      // The node has already logged its failure.
+      CompletableFuture.anyOf(released, node.terminated()).exceptionally(failure -> null).join();
+      if (!released.isDone()) {
+        guardExitAfterStop();
+        AvailabilityChangeEvent.publish(context, node, LivenessState.BROKEN);
+      }
     }
   }
 }

@@ -101,7 +101,10 @@ class SharedLifecycleTest {
       Runnable fail =
           () -> {
             var unused = replica.submitAsync(new ReplicaTest.Add(1));
-            await().until(() -> availability.getLivenessState() == LivenessState.BROKEN);
+            // Without a pause, so that this thread ends as soon as it can know of the failure.
+            while (availability.getLivenessState() != LivenessState.BROKEN) {
+              Thread.onSpinWait();
+            }
           };
       if (arguments[0].equals("main")) {
         fail.run();
