@@ -28,7 +28,13 @@ final class FailureExit {
     System.exit(1);
   }
 
+  /// A thread that starts another one and ends during a scan hides both from it. The next scan
+  /// finds the new thread.
   private static Optional<Thread> other() {
+    return scan().or(FailureExit::scan);
+  }
+
+  private static Optional<Thread> scan() {
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> thread.isAlive() && !thread.isDaemon())
         .filter(thread -> !thread.getName().equals(THREAD) && !thread.getName().equals(LAUNCHER))
