@@ -5,7 +5,7 @@ import java.util.Optional;
 /// Gives a JVM the exit code 1 if it ends only because nothing is left to run after its node has
 /// failed. It would otherwise report success, and a supervisor would not restart it.
 ///
-/// It never ends a JVM that another thread keeps alive, such as a web server's.
+/// It waits for the other threads that keep the JVM alive, such as a web server's.
 final class FailureExit {
 
   /// The name of the threads that call this, which must not wait for each other.
@@ -29,7 +29,7 @@ final class FailureExit {
   }
 
   /// A thread that starts another one and ends during a scan hides both from it. The next scan
-  /// finds the new thread.
+  /// finds the new thread, unless that thread does the same during this second scan.
   private static Optional<Thread> other() {
     return scan().or(FailureExit::scan);
   }
