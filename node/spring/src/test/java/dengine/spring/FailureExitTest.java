@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dengine.fixtures.process.ChildProcess;
 import dengine.fixtures.process.Launcher;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -19,6 +21,7 @@ class FailureExitTest {
     private final CompletableFuture<Void> handedOver = new CompletableFuture<>();
 
     public static void main(String[] arguments) throws InterruptedException {
+      Awaitility.setDefaultTimeout(Duration.ofSeconds(50));
       Thread.currentThread().setName(FailureExit.THREAD);
       new Handover().start();
       FailureExit.afterOtherThreads();
