@@ -64,10 +64,12 @@ class SharedSnapshotFilesTest {
     servers.remove(3).close();
     long firstRevision = fill();
     compactLog(1);
-    compactLog(2);
+    long lastRevision = compactLog(2);
 
     start(3, own);
 
+    // The snapshot of node 1 lacks the last write, which arrives through the log.
+    servers.keySet().forEach(node -> awaitApplied(node, lastRevision));
     assertHasData(3);
     assertThat(engine(3).node().snapshotActivity().received()).isPositive();
     assertThat(engine(3).node().snapshotActivity().transfersFailed()).isZero();
@@ -199,13 +201,19 @@ class SharedSnapshotFilesTest {
     return first;
   }
 
-  private void compactLog(int node) {
+  /// Returns the revision of the write that precedes the snapshot.
+  private long compactLog(int node) {
     long revision = put(Bytes.of("marker"), Bytes.EMPTY);
-    await().atMost(LONG).until(() -> engine(node).node().appliedIndex() >= revision);
+    awaitApplied(node, revision);
     engine(node).node().snapshot().join();
     await()
         .atMost(LONG)
         .until(() -> engine(node).node().status().history().firstIndex() > revision);
+    return revision;
+  }
+
+  private void awaitApplied(int node, long revision) {
+    await().atMost(LONG).until(() -> engine(node).node().appliedIndex() >= revision);
   }
 
   private void assertHasData(int node) {
