@@ -68,7 +68,7 @@ class SharedSnapshotFilesTest {
 
     start(3, own);
 
-    // The snapshot of node 1 lacks the last write, which arrives through the log.
+    // If node 1 leads, its snapshot lacks the last write, which then arrives through the log.
     servers.keySet().forEach(node -> awaitApplied(node, lastRevision));
     assertHasData(3);
     assertThat(engine(3).node().snapshotActivity().received()).isPositive();
