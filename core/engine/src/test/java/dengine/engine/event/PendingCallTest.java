@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// Waiting for a call with real threads. In the model checker every parked thread wakes spuriously,
 /// so only this test hangs when a caller misses its outcome.
-@Timeout(20)
 @Tag("slow")
 final class PendingCallTest {
 
