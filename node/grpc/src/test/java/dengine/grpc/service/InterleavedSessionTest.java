@@ -12,7 +12,9 @@ import dengine.grpc.request.RequestPipelines;
 import dengine.proto.v1.Command;
 import dengine.proto.v1.FindLeader;
 import dengine.proto.v1.Members;
+import dengine.proto.v1.Reply;
 import dengine.proto.v1.SessionRequest;
+import dengine.proto.v1.SessionResponse;
 import dengine.proto.v1.Welcome;
 import java.util.List;
 import java.util.Optional;
@@ -85,8 +87,7 @@ public class InterleavedSessionTest {
 
   @Test
   void everyCommandGetsOneReplyBeforeTheEnd() {
-    // The first use of protobuf initializes much that is not for the model checker.
-    session(new ModelCall(), new FakeStore(), Runnable::run).onNext(MEMBERS);
+    Object[] samples = warmUp();
     Lincheck.runConcurrentTest(
         INVOCATIONS,
         () -> {
@@ -98,7 +99,7 @@ public class InterleavedSessionTest {
           SessionStream session = session(call, store, Runnable::run);
           session.welcome(Welcome.getDefaultInstance());
           session.onNext(LEADER);
-          ModelThreads.share(call, session, gate);
+          ModelThreads.share(call, session, gate, samples);
           ModelThreads.run(
               new ModelThreads(),
               () -> {
@@ -112,6 +113,20 @@ public class InterleavedSessionTest {
             throw new AssertionError(call.completed + " " + call.repliedIds);
           }
         });
+  }
+
+  /// Initializes protobuf outside the model checker, and returns objects of the classes that a
+  /// session uses. Lincheck allows each invocation 30 s, which includes instrumenting the classes
+  /// that it meets. It instruments the objects that the test's lambda captures before that starts.
+  private static Object[] warmUp() {
+    SessionStream session = session(new ModelCall(), new FakeStore(), Runnable::run);
+    session.onNext(MEMBERS);
+    SessionResponse.Builder response = SessionResponse.newBuilder();
+    Reply.Builder reply = Reply.newBuilder();
+    Welcome welcome = Welcome.getDefaultInstance();
+    return new Object[] {
+      session, MEMBERS, LEADER, welcome, response, response.build(), reply, reply.build()
+    };
   }
 
   private static SessionRequest request(Command.Builder command) {
