@@ -92,12 +92,17 @@ final class FollowerLogic {
         from,
         new Message.HeartbeatAck(
             message.term(), message.session(), message.round(), message.sentAt()));
-    if (message.commit() > state.commit() && matchedTerm != state.term()) {
-      // This node restarted. The leader knows that it holds everything, and there are no new
+    if (message.commit() > state.commit() && !isWholeLogMatched()) {
+      // This node restarted. The leader may know that it holds everything, and have no new
       // writes: unless it asks, it would not learn the commit index before the next write.
       state.send(
           from, new Message.Conflict(message.term(), message.session(), 0, state.log().last()));
     }
+  }
+
+  /// A delayed request or a repeated offer of a snapshot confirms only a part of the log.
+  private boolean isWholeLogMatched() {
+    return matchedTerm == state.term() && matchedIndex >= state.log().lastIndex();
   }
 
   /// Appends the entries that the log does not hold yet. Truncates only from the first entry that

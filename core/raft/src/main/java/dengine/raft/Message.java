@@ -69,8 +69,8 @@ public sealed interface Message {
   /// AppendEntries response, failure: the follower's log does not contain the previous position.
   ///
   /// @param previous index of the request's previous position. 0 in the response to a heartbeat:
-  ///     since its start the follower has received no entries in this term, so it cannot tell what
-  ///     is committed
+  ///     since the follower's start, no request of this term has confirmed the end of its log, so
+  ///     it cannot tell what is committed
   /// @param hint the follower's last position at or before `previous` that may agree with the
   ///     leader's log
   record Conflict(long term, long session, long previous, Position hint) implements Message {}

@@ -270,8 +270,8 @@ final class Progress {
         };
   }
 
-  /// The peer has received no entries in this term since its start, so what was in flight is lost.
-  /// In state PROBE the next probe reaches it anyway.
+  /// The peer does not know that its log matches, because it has restarted. What was in flight may
+  /// be lost. In state PROBE the next probe reaches it anyway.
   void peerRestarted() {
     if (isReplicating()) {
       probeFrom(match + 1);

@@ -161,6 +161,18 @@ final class DurabilityTest {
   }
 
   @Test
+  @DisplayName("D13: a delayed request does not keep a restarted node from the commit index")
+  void theCommitIndexIsLearntAfterADelayedRequest() {
+    Scenario s = Scenario.of(3).elects(1).proposes(1, "a");
+    Message delayed = s.inFlight(1, 2).getFirst();
+    s.deliversAll().proposes(1, "b").deliversAll().beats(1).crashes(2).starts(2);
+
+    s.arrives(1, 2, delayed).deliversAll().beats(1); // without new writes
+
+    assertThat(s.raft(2).commit()).isEqualTo(3);
+  }
+
+  @Test
   @DisplayName("L9: a write of entries that were truncated meanwhile proves nothing")
   void aWriteOfTruncatedEntriesProvesNothing() {
     // n1, alone, writes 2/1 and 3/1; before they are on disk n2's 2/2 replaces them; then n1's

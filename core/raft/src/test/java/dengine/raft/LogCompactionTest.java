@@ -56,6 +56,18 @@ final class LogCompactionTest {
   }
 
   @Test
+  @DisplayName("D13: a repeated offer does not keep a restarted node from the commit index")
+  void theCommitIndexIsLearntAfterARepeatedOffer() {
+    Scenario s = untilOffered(withoutNode3()).proposes(1, "c").deliversAll().beats(1);
+    SnapshotPoint installed = s.node(3).disk().snapshot().orElseThrow();
+    s.crashes(3).starts(3);
+
+    s.arrives(1, 3, offer(s, 1, installed)).deliversAll().beats(1); // without new writes
+
+    agrees(s, 3);
+  }
+
+  @Test
   @DisplayName("C1: a log that conflicts with the snapshot is gone when that is installed")
   void aConflictingLogIsGivenUp() {
     Scenario s =

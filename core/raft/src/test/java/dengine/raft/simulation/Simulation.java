@@ -37,6 +37,9 @@ final class Simulation {
   private final SimulatedNetwork network;
   private final Map<Integer, SimulatedHost> hosts = new TreeMap<>();
 
+  /// For each node, the first request that it received in the latest term.
+  private final Map<Integer, Event.Received> firstRequests = new TreeMap<>();
+
   /// The node that has lost its disk and has not yet received its data again; 0 for none. One at a
   /// time: a majority that loses its disks loses data.
   private int wiped;
@@ -102,11 +105,20 @@ final class Simulation {
     healMajority();
     awaitProgress();
     healAll();
+    awaitAgreement(); // a node must not need a new write to catch up
     awaitProgress();
+    awaitAgreement();
+    restartWithDelayedRequest(pick());
     awaitAgreement();
   }
 
   private void arrive(int from, int to, Message message) {
+    if (message instanceof Message.Replicate || message instanceof Message.OfferSnapshot) {
+      firstRequests.merge(
+          to,
+          new Event.Received(from, message),
+          (first, next) -> next.message().term() > first.message().term() ? next : first);
+    }
     hosts.get(to).receive(from, message);
   }
 
@@ -419,6 +431,17 @@ final class Simulation {
     for (SimulatedHost host : hosts.values()) {
       host.use(knobs.healed());
       host.start();
+    }
+  }
+
+  /// The first message for the new process is a duplicate of an old request. No write follows.
+  private void restartWithDelayedRequest(SimulatedHost host) {
+    schedule.runUntil(schedule.now() + TIMEOUT); // lets the last writes finish
+    host.crash();
+    host.start();
+    Event.Received delayed = firstRequests.get(host.node().id());
+    if (delayed != null) {
+      host.on(delayed);
     }
   }
 
