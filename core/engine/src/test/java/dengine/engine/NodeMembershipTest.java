@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dengine.engine.spi.SnapshotStore;
 import dengine.raft.Membership;
 import dengine.raft.MembershipChange;
+import dengine.raft.Message;
 import dengine.raft.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,6 +76,28 @@ final class NodeMembershipTest extends NodesFixture {
     assertThat(first.snapshotActivity().sent()).isPositive();
     first.propose(bytes("after"), LONG);
     until(() -> journals.get(2).lines.contains("after"));
+  }
+
+  @Test
+  void aSecondOfferOfAnInstalledSnapshotDoesNotCountAsAFailedTransfer() {
+    Node first = alone(FORGETFUL);
+    for (int i = 0; i < 200; i++) {
+      first.propose(bytes("line" + i), LONG);
+    }
+    until(() -> first.status().history().firstIndex() > 100);
+    // Without the first acknowledgement, the leader offers the snapshot again.
+    AtomicLong acknowledgements = new AtomicLong();
+    network.lose(
+        message ->
+            message instanceof Message.Replicated ack
+                && ack.sentAt() == Message.NEVER
+                && acknowledgements.incrementAndGet() == 1);
+
+    join(first, 2, FORGETFUL);
+    until(() -> journals.get(2).lines.size() == 200 && acknowledgements.get() > 1);
+    until(() -> first.status().history().transfers().isEmpty());
+
+    assertThat(first.snapshotActivity().transfersFailed()).isZero();
   }
 
   @Test

@@ -139,6 +139,19 @@ final class SnapshotSender {
     }
   }
 
+  /// The peer has acknowledged an offer. If it has requested nothing, it did not need the snapshot,
+  /// and its receiver will never end the transfer.
+  void acknowledged(int from, Message.Replicated ack) {
+    OutgoingSnapshot transfer = active.get(from);
+    if (transfer != null
+        && !transfer.wasRequested()
+        && transfer.effect().equals(new Effect.SendSnapshot(from, ack.term(), ack.session()))
+        && transfer.position().index() <= ack.matched()) {
+      end(transfer);
+      report(transfer.effect());
+    }
+  }
+
   /// Does all due work: ends silent transfers, starts waiting ones, repeats offers, sends chunks.
   /// Returns the time of the next check, which is in the past if there is more to do at once.
   long work(long now) {

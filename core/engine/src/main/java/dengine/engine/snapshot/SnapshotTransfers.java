@@ -62,6 +62,11 @@ public final class SnapshotTransfers {
     submit(() -> sender.sendUnlessBusy(effect));
   }
 
+  /// A peer has acknowledged an offer. Called by the event loop only.
+  public void acknowledged(int from, Message.Replicated ack) {
+    submit(() -> sender.acknowledged(from, ack));
+  }
+
   /// The peer that sent the last complete snapshot; 0 before the first one.
   public int lastSender() {
     return receiver.lastSender();

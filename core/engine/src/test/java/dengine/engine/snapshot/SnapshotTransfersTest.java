@@ -98,6 +98,34 @@ final class SnapshotTransfersTest extends TransferHosts {
   }
 
   @Test
+  void anAcknowledgedOfferEndsItsTransferWithoutAFailure() {
+    host(1).has(50, 30);
+    host(1).sendTo(2, 7);
+    settle();
+
+    host(1).transfers.acknowledged(2, new Message.Replicated(1, 7, 50, Message.NEVER));
+    pass(Duration.ofSeconds(11));
+
+    assertThat(host(1).events.heard).containsExactly(new Event.SnapshotSent(2, 7));
+    assertThat(host(1).store.open.get()).isZero();
+    assertThat(host(1).counters.transfersFailed.sum()).isZero();
+  }
+
+  @Test
+  void theAcknowledgementOfAnotherOfferEndsNothing() {
+    host(1).has(50, 30);
+    host(1).sendTo(2, 7);
+    settle();
+
+    host(1).transfers.acknowledged(2, new Message.Replicated(1, 7, 49, Message.NEVER));
+    host(1).transfers.acknowledged(2, new Message.Replicated(1, 6, 50, Message.NEVER));
+    host(1).transfers.acknowledged(2, new Message.Replicated(2, 7, 50, Message.NEVER));
+    settle();
+
+    assertThat(host(1).transfers.inProgress()).hasSize(1);
+  }
+
+  @Test
   void aNewerSnapshotReplacesTheTransferInProgressAndAnOlderOneDoesNot() {
     host(1).has(50, 200);
     host(3).has(60, 100);
