@@ -101,8 +101,10 @@ final class FollowerLogic {
   }
 
   /// A delayed request or a repeated offer of a snapshot confirms only a part of the log.
+  /// Committed entries, such as those of a repair's snapshot, need no confirmation.
   private boolean isWholeLogMatched() {
-    return matchedTerm == state.term() && matchedIndex >= state.log().lastIndex();
+    return matchedTerm == state.term()
+        && Math.max(matchedIndex, state.commit()) >= state.log().lastIndex();
   }
 
   /// Appends the entries that the log does not hold yet. Truncates only from the first entry that

@@ -68,6 +68,20 @@ final class LogCompactionTest {
   }
 
   @Test
+  void aSnapshotFromARepairDoesNotMakeAFollowerAskForProbes() {
+    Scenario s = withoutNode3().proposes(1, "c").deliversAll();
+    // The core sees no offer for a repair, so it does not learn that its new log matches.
+    SnapshotPoint repaired = s.node(1).disk().snapshot().orElseThrow();
+    s.node(3).disk().save(repaired);
+    s.heals().on(3, new Event.SnapshotFetched(repaired));
+    assertThat(s.raft(3).last()).isEqualTo(repaired.position());
+
+    s.arrives(1, 3, new Message.Heartbeat(1, 9, s.raft(1).commit(), 0, 0));
+
+    assertThat(s.inFlight(3, 1)).singleElement().isInstanceOf(Message.HeartbeatAck.class);
+  }
+
+  @Test
   @DisplayName("C1: a log that conflicts with the snapshot is gone when that is installed")
   void aConflictingLogIsGivenUp() {
     Scenario s =
