@@ -505,8 +505,8 @@ public final class EventLoop implements EventQueue {
           return;
         }
       }
-      case Event.Received(int from, Message.Replicated ack) when ack.sentAt() == Message.NEVER ->
-          components.snapshots().transfers().acknowledged(from, ack); // only offers have no time
+      case Event.Received(int from, Message.Replicated ack) ->
+          components.snapshots().transfers().acknowledged(from, ack);
       case Event.Unreachable(int peer) -> forwarded.disconnected(peer);
       case Event.Founded() -> {
         components.membership().finishBootstrap();

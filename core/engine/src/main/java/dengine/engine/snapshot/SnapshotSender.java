@@ -139,14 +139,15 @@ final class SnapshotSender {
     }
   }
 
-  /// The peer has acknowledged an offer. If it has requested nothing, it did not need the snapshot,
-  /// and its receiver will never end the transfer.
+  /// A peer that acknowledges the entries of a snapshot without requesting a chunk does not need
+  /// it, and will never end the transfer.
   void acknowledged(int from, Message.Replicated ack) {
     OutgoingSnapshot transfer = active.get(from);
     if (transfer != null
         && !transfer.wasRequested()
         && transfer.effect().equals(new Effect.SendSnapshot(from, ack.term(), ack.session()))
         && transfer.position().index() <= ack.matched()) {
+      needPortable.remove(from);
       end(transfer);
       report(transfer.effect());
     }

@@ -62,9 +62,14 @@ public final class SnapshotTransfers {
     submit(() -> sender.sendUnlessBusy(effect));
   }
 
-  /// A peer has acknowledged an offer. Called by the event loop only.
+  /// Ends the transfer to a peer that turns out not to need it. The event loop passes every
+  /// acknowledgement, so this wakes the transfer thread only if the peer has been sent no chunk.
   public void acknowledged(int from, Message.Replicated ack) {
-    submit(() -> sender.acknowledged(from, ack));
+    for (NodeStatus.Transfer transfer : inProgress) {
+      if (transfer.peer() == from && transfer.sending() && transfer.doneBytes() == 0) {
+        submit(() -> sender.acknowledged(from, ack));
+      }
+    }
   }
 
   /// The peer that sent the last complete snapshot; 0 before the first one.

@@ -103,7 +103,8 @@ final class SnapshotTransfersTest extends TransferHosts {
     host(1).sendTo(2, 7);
     settle();
 
-    host(1).transfers.acknowledged(2, new Message.Replicated(1, 7, 50, Message.NEVER));
+    // A busy peer merges this with the acknowledgements of later entries.
+    host(1).transfers.acknowledged(2, new Message.Replicated(1, 7, 53, 1000));
     pass(Duration.ofSeconds(11));
 
     assertThat(host(1).events.heard).containsExactly(new Event.SnapshotSent(2, 7));
