@@ -2,6 +2,7 @@ package dengine.rocksdb;
 
 import dengine.api.Bytes;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.KeyRange;
 import dengine.api.log.SafeLogger;
 import dengine.engine.spi.StorageException;
 import dengine.kv.Limits;
@@ -289,15 +290,36 @@ final class RocksChangeLog implements ChangeLog {
 
   @Override
   public void scanIndex(IndexEntry from, @Nullable Bytes end, Predicate<IndexEntry> visitor) {
-    byte[] bound =
-        end == null ? new byte[] {INDEX + 1} : key(new IndexEntry(end, Position.startOf(0)));
     iterate(
         retainCurrent(),
         null,
         true,
         key(from),
-        bound,
+        indexPosition(end),
         found -> visitor.test(indexEntry(found.key())));
+  }
+
+  @Override
+  public @Nullable Bytes lastIndexedKey(KeyRange keys) {
+    Bytes from = Bytes.wrap(indexPosition(keys.from()));
+    Bytes end = Bytes.wrap(indexPosition(keys.to().orElse(null)));
+    Database source = retainCurrent();
+    Family family = Family.of(from.unsafeArray());
+    try (var last =
+        BoundedIterator.between(source, family, null, Direction.DESCENDING, end, from, 0)) {
+      source.check(last.entries);
+      return last.entries.isValid() ? indexEntry(last.entries.key()).key() : null;
+    } catch (StorageException unreadable) {
+      failures.report(source, unreadable);
+      throw unreadable;
+    } finally {
+      source.release();
+    }
+  }
+
+  /// The position before the index entries of a key, or after all entries for null.
+  private static byte[] indexPosition(@Nullable Bytes key) {
+    return key == null ? new byte[] {INDEX + 1} : key(new IndexEntry(key, Position.startOf(0)));
   }
 
   private Database retainCurrent() {

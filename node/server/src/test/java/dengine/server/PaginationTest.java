@@ -189,6 +189,22 @@ final class PaginationTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"memory", "rocksdb"})
+  void listingDeletedKeysInReverseTakesLinearWork(String kind) {
+    KeyValueStore store = open(kind);
+    applyEach(store, 2000, PaginationTest::putKey);
+    RangeQuery list = ALL.at(store.revision()).reversed().limit(10);
+    applyEach(store, 2000, i -> CommandEncoder.PLAIN.delete(listKey(i)));
+
+    long seeks = 8L * 2000 * (ReadBudget.RECORD_BYTES + ReadBudget.SEEK_BYTES);
+    List<RangeResult> pages = ReadBudget.within(seeks, () -> pages(store, list));
+
+    assertThat(pages).hasSize(200);
+    assertThat(pages.stream().flatMap(page -> page.entries().stream()).map(Entry::key))
+        .isEqualTo(IntStream.range(0, 2000).mapToObj(i -> listKey(1999 - i)).toList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"memory", "rocksdb"})
   void listingAPastRevisionTakesLinearWork(String kind) {
     KeyValueStore store = open(kind);
     // The history's index has an old entry for every key, and a later one for the first hundred.

@@ -1,6 +1,7 @@
 package dengine.kv.history;
 
 import dengine.api.Bytes;
+import dengine.api.KeyRange;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -28,4 +29,8 @@ public interface ChangeLog extends ChangeReader {
   ///
   /// @param end the key at which to stop, exclusive and above that of `from`; null for none
   void scanIndex(IndexEntry from, @Nullable Bytes end, Predicate<IndexEntry> visitor);
+
+  /// The last key of a range that has an entry in the index; null if none has. Entries of dropped
+  /// records may count.
+  @Nullable Bytes lastIndexedKey(KeyRange keys);
 }

@@ -81,6 +81,20 @@ final class GenerationalIndex {
     }
   }
 
+  /// The last key below a bound, or the last of all without one; null if there is none.
+  @Nullable Bytes lastKeyBefore(@Nullable Bytes end) {
+    int[] bound =
+        end == null ? null : IndexGeneration.encode(new IndexEntry(end, Position.startOf(0)));
+    Cursor highest = null;
+    for (IndexGeneration generation : generations) {
+      Cursor last = generation.seekBefore(bound);
+      if (last.hasEntry() && (highest == null || highest.isBefore(last))) {
+        highest = last;
+      }
+    }
+    return highest == null ? null : highest.entry().key();
+  }
+
   private static @Nullable Cursor lowest(List<Cursor> cursors) {
     Cursor lowest = null;
     for (Cursor cursor : cursors) {

@@ -4,6 +4,7 @@ import dengine.api.Bytes;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /// The index entries of consecutive changes: an insert-only skip list in a single array, which the
 /// garbage collector does not have to trace. A node is identified by the offset of its revision:
@@ -104,11 +105,7 @@ final class IndexGeneration {
   /// A cursor at the first entry that is not below an [encoded][#encode] one.
   Cursor seek(int[] from) {
     int[] array = nodes;
-    int before = HEAD;
-    for (int level = LEVELS - 1; level >= 0; level--) {
-      before = lastBefore(array, before, level, from);
-    }
-    Cursor cursor = new Cursor(array, next(array, before, 0));
+    Cursor cursor = new Cursor(array, next(array, lastBefore(array, from), 0));
     // The writer may have inserted smaller entries since the search.
     while (cursor.hasEntry() && compare(array, cursor.node, from, 0) < 0) {
       cursor.advance();
@@ -116,10 +113,27 @@ final class IndexGeneration {
     return cursor;
   }
 
-  private static int lastBefore(int[] array, int start, int level, int[] entry) {
+  /// A cursor at the last entry below an [encoded][#encode] one.
+  ///
+  /// @param end null for the last of all entries
+  Cursor seekBefore(int @Nullable [] end) {
+    int[] array = nodes;
+    int last = lastBefore(array, end);
+    return new Cursor(array, last == HEAD ? NONE : last);
+  }
+
+  private static int lastBefore(int[] array, int @Nullable [] entry) {
+    int before = HEAD;
+    for (int level = LEVELS - 1; level >= 0; level--) {
+      before = lastBefore(array, before, level, entry);
+    }
+    return before;
+  }
+
+  private static int lastBefore(int[] array, int start, int level, int @Nullable [] entry) {
     int before = start;
     int next = next(array, before, level);
-    while (next != NONE && compare(array, next, entry, 0) < 0) {
+    while (next != NONE && (entry == null || compare(array, next, entry, 0) < 0)) {
       before = next;
       next = next(array, before, level);
     }

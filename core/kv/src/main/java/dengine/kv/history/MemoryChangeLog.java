@@ -1,6 +1,7 @@
 package dengine.kv.history;
 
 import dengine.api.Bytes;
+import dengine.api.KeyRange;
 import dengine.kv.heap.HeapRegions;
 import dengine.kv.heap.RegionArrays;
 import java.util.NavigableMap;
@@ -128,5 +129,11 @@ public final class MemoryChangeLog implements ChangeLog {
   @Override
   public void scanIndex(IndexEntry from, @Nullable Bytes end, Predicate<IndexEntry> visitor) {
     index.scan(from, end, visitor);
+  }
+
+  @Override
+  public @Nullable Bytes lastIndexedKey(KeyRange keys) {
+    Bytes last = index.lastKeyBefore(keys.to().orElse(null));
+    return last != null && keys.contains(last) ? last : null;
   }
 }

@@ -7,9 +7,12 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.kv.Limits;
 import dengine.kv.VersionHistory;
+import dengine.kv.history.ChangeLog;
 import dengine.kv.range.CountCache;
 import dengine.kv.range.RangeCollector;
 import dengine.kv.range.ReadBudget;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Runs a range query at the current revision or a past one.
 public final class RangeRead {
@@ -55,7 +58,7 @@ public final class RangeRead {
     KeyRange unread = query.keys();
     long first = Math.min(query.limit() + 1L, MAX_FIRST_WINDOW);
     for (long size = first; !collector.hasMore(); size *= 2) {
-      Bytes start = records.keyFromEnd(unread, size);
+      Bytes start = windowStart(unread, size);
       if (start == null) {
         pass(unread, collector);
         return collector.result(records.revision());
@@ -65,6 +68,29 @@ public final class RangeRead {
     }
     RangeResult page = collector.result(records.revision());
     return new RangeResult(page.revision(), page.entries(), total(query, page), true);
+  }
+
+  /// The start of a window at the end of a range, with at most so many current keys and as many
+  /// from the history's index, which lists those that have since been deleted. Null if the whole
+  /// range is no larger.
+  private @Nullable Bytes windowStart(KeyRange keys, long size) {
+    Bytes start = records.keyFromEnd(keys, size);
+    if (revision == records.revision()) {
+      return start;
+    }
+    ChangeLog log = history.current().log();
+    ReadBudget budget = ReadBudget.current();
+    Bytes low = start == null ? keys.from() : start;
+    Optional<Bytes> end = keys.to();
+    for (long indexed = 0; indexed < size; indexed++) {
+      budget.spend(ReadBudget.SEEK_BYTES);
+      Bytes last = log.lastIndexedKey(new KeyRange(low, end));
+      if (last == null || last.equals(low)) {
+        return start;
+      }
+      end = Optional.of(last);
+    }
+    return end.orElseThrow();
   }
 
   /// Counts the query's range unless that count is cached, and caches it for the next page.
