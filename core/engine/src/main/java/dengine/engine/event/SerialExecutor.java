@@ -8,6 +8,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs submitted items one batch at a time. While it is idle, the submitting thread runs the batch
@@ -45,7 +46,7 @@ public final class SerialExecutor<T> {
   private volatile int lastBatch;
 
   private volatile @Nullable Thread runner;
-  private volatile @Nullable Executor sharedThread;
+  private volatile Supplier<@Nullable Executor> sharedThread = () -> null;
 
   /// @param work runs one batch; must not throw, and must not keep the list
   public SerialExecutor(Executor carrier, int maxBatch, Consumer<List<T>> work) {
@@ -55,16 +56,17 @@ public final class SerialExecutor<T> {
     this.batch = new ArrayList<>(maxBatch);
   }
 
-  /// Runs the batches on this thread instead of the carrier. The thread has other work too, so the
-  /// carrier takes over after a few batches in a row. It also takes over once the thread rejects
-  /// tasks.
-  public void runOn(Executor thread) {
+  /// Runs the batches on a shared thread instead of the carrier. That thread has other work too, so
+  /// the carrier takes over after a few batches in a row, or if the thread rejects the task.
+  ///
+  /// @param thread called by the thread that hands a run over; returns null for the carrier
+  public void runOn(Supplier<@Nullable Executor> thread) {
     sharedThread = thread;
   }
 
   /// Has the carrier run what waits for the thread of [#runOn].
   public void leaveToCarrier() {
-    if (sharedThread != null && unclaimed.get()) {
+    if (unclaimed.get()) {
       carrier.execute(this::drain);
     }
   }
@@ -114,26 +116,10 @@ public final class SerialExecutor<T> {
     }
   }
 
-  /// Submits the item that deferred ones wait for, and runs that batch on the calling thread
-  /// however large it is: it has had its time to grow.
-  public void submitAwaited(T item) {
-    if (sharedThread != null || Thread.currentThread().isVirtual()) {
-      submit(item, false);
-    } else if (addAndAcquire(item) && !runBatch()) {
-      start(false);
-    }
-  }
-
   /// Items are queued before they are counted. So a batch may have taken a deferrable item in place
   /// of an ordinary one, which must not be deferred now.
   private boolean isOnlyItem(T item) {
     return queue.size() == 1 && item.equals(queue.peek());
-  }
-
-  /// Returns whether the calling thread has become the runner.
-  private boolean addAndAcquire(T item) {
-    queue.add(item);
-    return backlog.getAndIncrement() == 0 || deferred.compareAndSet(true, false);
   }
 
   private void resume() {
@@ -152,7 +138,8 @@ public final class SerialExecutor<T> {
   /// Submits `first`, then runs an action that submits more items. All of them become one batch,
   /// where otherwise each would be a batch of its own.
   public void submitTogether(T first, Runnable submissions) {
-    boolean held = addAndAcquire(first);
+    queue.add(first);
+    boolean held = backlog.getAndIncrement() == 0 || deferred.compareAndSet(true, false);
     if (held) {
       unclaimed.set(true);
     }
@@ -189,13 +176,13 @@ public final class SerialExecutor<T> {
   }
 
   private void handOver() {
-    Executor shared = sharedThread;
+    Executor shared = sharedThread.get();
     if (shared != null) {
       try {
         shared.execute(this::runShared);
         return;
       } catch (RejectedExecutionException ended) {
-        sharedThread = null;
+        // The carrier takes the run.
       }
     }
     carrier.execute(this::drain);
