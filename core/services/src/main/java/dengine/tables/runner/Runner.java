@@ -50,9 +50,6 @@ import org.jspecify.annotations.Nullable;
 /// where it was. That is why the current request and call are fields, and not local variables.
 public final class Runner<S, E> {
 
-  /// While so many are being replicated, further calls collect in the open batch.
-  private static final int MAX_BATCHES_IN_FLIGHT = 2;
-
   /// A round then ends, so that the outcomes of quick commands do not wait for slow ones.
   private static final long MAX_ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -77,6 +74,7 @@ public final class Runner<S, E> {
   /// Oldest first. Without an epoch, the only one is the takeover.
   private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
 
+  private final BatchWindow window = new BatchWindow();
   private final Turns turns;
 
   /// The space of the current epoch, for other threads.
@@ -299,6 +297,7 @@ public final class Runner<S, E> {
       return;
     }
     running.space.release(batch.claimed);
+    window.applied(batch.proposedAt, appliedAt);
     if (!batch.responses.isEmpty()) {
       turns.responded(clock.nanoTime());
     }
@@ -464,10 +463,12 @@ public final class Runner<S, E> {
       rows.open.commitEvenWithoutCalls();
     }
     recordsTime = false;
-    if (inFlight.size() < MAX_BATCHES_IN_FLIGHT) {
+    // Decided before the step, because the batch that takes a step along must be sealed next.
+    boolean maySend = window.admits(rows.open, inFlight.size(), now);
+    if (maySend) {
       running.background.step(now, !inFlight.isEmpty(), parts.capacities().stepRows());
     }
-    if (!rows.open.isEmpty() && inFlight.size() < MAX_BATCHES_IN_FLIGHT) {
+    if (maySend && !rows.open.isEmpty()) {
       Batch batch = running.seal();
       String name = parts.service().name();
       byte[] command = RowBatch.encode(name, running.id, running.sequence, batch.writes.values());
