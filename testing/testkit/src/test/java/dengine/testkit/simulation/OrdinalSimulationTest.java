@@ -169,15 +169,21 @@ final class OrdinalSimulationTest {
   }
 
   /// The nodes start in any order. In half of the runs, the initial size is raised at some point.
+  /// In half of those, node 5 first starts after that, and is cut off then. Chance alone
+  /// would bring that about in only one run of nine.
   private void startUnderFaults(OrdinalCluster cluster) {
     Random random = cluster.random;
     boolean raises = random.nextBoolean();
+    boolean awaitsRaise = raises && random.nextBoolean();
     int longestPause = 20 + random.nextInt(300);
     List<Integer> order = new ArrayList<>(IDS);
     Collections.shuffle(order, random);
     int lateUntil = random.nextInt(2 * FAULTS);
     for (int step = 0; step < FAULTS; step++) {
       for (int id : order) {
+        if (id == 5 && awaitsRaise) {
+          continue;
+        }
         if (random.nextBoolean() && (id <= 3 || step >= lateUntil || lateUntil % 2 == 0)) {
           boolean isRaised = id > 3 && cluster.initialSize == 5;
           if (isRaised && !cluster.machine(id).isUp() && random.nextBoolean()) {
@@ -190,6 +196,11 @@ final class OrdinalSimulationTest {
       injectFault(cluster, cluster.simulated.anyone(random));
       if (raises && cluster.isServed()) {
         cluster.initialSize = 5;
+        if (awaitsRaise) {
+          awaitsRaise = false;
+          cluster.partition(List.of(5));
+          cluster.machine(5).start();
+        }
       }
     }
   }
