@@ -18,11 +18,6 @@ public final class Wakeups {
     LOOP.set(loop);
   }
 
-  /// Runs tasks on the current thread after its pass; null if it is not a network thread.
-  public static @Nullable Executor networkThread() {
-    return LOOP.get();
-  }
-
   /// Runs `wake` after the current pass of a network thread, and at once on any other thread.
   public static void request(Runnable wake) {
     Executor loop = LOOP.get();

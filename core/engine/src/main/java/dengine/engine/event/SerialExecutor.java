@@ -8,7 +8,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs submitted items one batch at a time. While it is idle, the submitting thread runs the batch
@@ -46,7 +45,7 @@ public final class SerialExecutor<T> {
   private volatile int lastBatch;
 
   private volatile @Nullable Thread runner;
-  private volatile Supplier<@Nullable Executor> sharedThread = () -> null;
+  private volatile @Nullable Executor sharedThread;
 
   /// @param work runs one batch; must not throw, and must not keep the list
   public SerialExecutor(Executor carrier, int maxBatch, Consumer<List<T>> work) {
@@ -56,17 +55,16 @@ public final class SerialExecutor<T> {
     this.batch = new ArrayList<>(maxBatch);
   }
 
-  /// Runs the batches on a shared thread instead of the carrier. That thread has other work too, so
-  /// the carrier takes over after a few batches in a row, or if the thread rejects the task.
-  ///
-  /// @param thread called by the thread that hands a run over; returns null for the carrier
-  public void runOn(Supplier<@Nullable Executor> thread) {
+  /// Runs the batches on this thread instead of the carrier. The thread has other work too, so the
+  /// carrier takes over after a few batches in a row. It also takes over once the thread rejects
+  /// tasks.
+  public void runOn(Executor thread) {
     sharedThread = thread;
   }
 
   /// Has the carrier run what waits for the thread of [#runOn].
   public void leaveToCarrier() {
-    if (unclaimed.get()) {
+    if (sharedThread != null && unclaimed.get()) {
       carrier.execute(this::drain);
     }
   }
@@ -116,10 +114,26 @@ public final class SerialExecutor<T> {
     }
   }
 
+  /// Submits the item that deferred ones wait for, and runs that batch on the calling thread
+  /// however large it is: it has had its time to grow.
+  public void submitAwaited(T item) {
+    if (sharedThread != null || Thread.currentThread().isVirtual()) {
+      submit(item, false);
+    } else if (addAndAcquire(item) && !runBatch()) {
+      start(false);
+    }
+  }
+
   /// Items are queued before they are counted. So a batch may have taken a deferrable item in place
   /// of an ordinary one, which must not be deferred now.
   private boolean isOnlyItem(T item) {
     return queue.size() == 1 && item.equals(queue.peek());
+  }
+
+  /// Returns whether the calling thread has become the runner.
+  private boolean addAndAcquire(T item) {
+    queue.add(item);
+    return backlog.getAndIncrement() == 0 || deferred.compareAndSet(true, false);
   }
 
   private void resume() {
@@ -138,8 +152,7 @@ public final class SerialExecutor<T> {
   /// Submits `first`, then runs an action that submits more items. All of them become one batch,
   /// where otherwise each would be a batch of its own.
   public void submitTogether(T first, Runnable submissions) {
-    queue.add(first);
-    boolean held = backlog.getAndIncrement() == 0 || deferred.compareAndSet(true, false);
+    boolean held = addAndAcquire(first);
     if (held) {
       unclaimed.set(true);
     }
@@ -176,13 +189,13 @@ public final class SerialExecutor<T> {
   }
 
   private void handOver() {
-    Executor shared = sharedThread.get();
+    Executor shared = sharedThread;
     if (shared != null) {
       try {
         shared.execute(this::runShared);
         return;
       } catch (RejectedExecutionException ended) {
-        // The carrier takes the run.
+        sharedThread = null;
       }
     }
     carrier.execute(this::drain);

@@ -5,7 +5,6 @@ import dengine.engine.Configuration;
 import dengine.engine.NodeException;
 import dengine.engine.NodeStatus;
 import dengine.engine.application.CommittedEntries;
-import dengine.engine.application.Wakeups;
 import dengine.engine.apply.Applier;
 import dengine.engine.event.EventQueue;
 import dengine.engine.event.LeadershipTransfer;
@@ -142,9 +141,6 @@ public final class EventLoop implements EventQueue {
     this.lifecycle = new LifecycleFeed(raft.roleChange(), callbacks);
     this.onFatal = onFatal;
     this.executor = new SerialExecutor<>(carrier, MAX_BATCH, this::turn);
-    // A network thread runs the turn that it causes, once it has read all ready sockets. The batch
-    // has then had its time to grow, and no other thread has to be woken.
-    executor.runOn(Wakeups::networkThread);
     this.components = outlets.apply(this);
     this.admission = new AdmissionControl(new LogProgress(raft, components.applier()));
     this.calls = new PendingCalls(admission::expire);
@@ -173,7 +169,7 @@ public final class EventLoop implements EventQueue {
   /// Runs turns, and applies what is quickly applied, on the thread of the network. Called before
   /// the start, and only for a state machine that never waits.
   public void runOn(Executor networkThread) {
-    executor.runOn(() -> networkThread);
+    executor.runOn(networkThread);
     components.applier().preferCallingThread();
   }
 
@@ -189,7 +185,11 @@ public final class EventLoop implements EventQueue {
 
   @Override
   public void post(Event event, boolean inline) {
-    executor.submit(new LoopEvent.CoreEvent(event), inline && crowd <= FEW_CALLS);
+    if (inline && event instanceof Event.Received && enoughReads.get() > 0) {
+      executor.submitAwaited(new LoopEvent.CoreEvent(event));
+    } else {
+      executor.submit(new LoopEvent.CoreEvent(event), inline && crowd <= FEW_CALLS);
+    }
   }
 
   @Override

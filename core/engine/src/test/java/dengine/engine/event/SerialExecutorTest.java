@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -82,7 +80,7 @@ final class SerialExecutorTest {
     List<Runnable> shared = new ArrayList<>();
     List<Runnable> carrier = new ArrayList<>();
     SerialExecutor<Integer> executor = new SerialExecutor<>(carrier::add, 1, done::addAll);
-    executor.runOn(() -> shared::add);
+    executor.runOn(shared::add);
     List.of(1, 2, 3, 4, 5).forEach(item -> executor.submit(item, false));
     assertThat(carrier).isEmpty();
 
@@ -97,33 +95,12 @@ final class SerialExecutorTest {
     shared.removeFirst().run();
 
     executor.runOn(
-        () ->
-            unused -> {
-              throw new RejectedExecutionException();
-            });
+        unused -> {
+          throw new RejectedExecutionException();
+        });
     executor.submit(7, false);
     carrier.removeFirst().run();
     assertThat(done).containsExactly(1, 2, 3, 4, 5, 6, 7);
-  }
-
-  @Test
-  void theThreadThatStartsARunDecidesWhereItRuns() {
-    List<List<Integer>> batches = new ArrayList<>();
-    List<Runnable> afterPass = new ArrayList<>();
-    AtomicReference<Executor> network = new AtomicReference<>(afterPass::add);
-    SerialExecutor<Integer> executor =
-        new SerialExecutor<>(Runnable::run, 10, batch -> batches.add(List.copyOf(batch)));
-    executor.runOn(network::get);
-
-    executor.submit(1, false);
-    network.set(null);
-    executor.submit(2, false);
-    assertThat(batches).isEmpty();
-    afterPass.removeFirst().run();
-    executor.submit(3, false);
-
-    assertThat(batches).containsExactly(List.of(1, 2), List.of(3));
-    assertThat(afterPass).isEmpty();
   }
 
   @Test

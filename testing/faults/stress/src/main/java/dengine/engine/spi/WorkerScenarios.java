@@ -3,10 +3,8 @@ package dengine.engine.spi;
 import static dengine.stress.Actors.race;
 import static dengine.stress.Actors.require;
 
-import dengine.engine.application.Wakeups;
 import dengine.engine.event.SerialExecutor;
 import dengine.stress.Actors.Actor;
-import java.util.ArrayDeque;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -75,29 +73,6 @@ public final class WorkerScenarios {
       race(deferring, () -> submit(loop, true));
     }
     race(deferring, () -> submit(loop, true), () -> submit(loop, false));
-
-    loop.runOn(Wakeups::networkThread);
-    race(deferring, () -> readSockets(loop, false), () -> submit(loop, false));
-    race(() -> readSockets(loop, true), () -> submit(loop, true), loop::takeOver);
-  }
-
-  /// One pass of a network thread, which then runs the turn that it has caused.
-  ///
-  /// @param waits whether it needs the result before the end of its pass, as for a node's status
-  private static void readSockets(SerialExecutor<CountDownLatch> loop, boolean waits)
-      throws InterruptedException {
-    var afterPass = new ArrayDeque<Runnable>();
-    Wakeups.deferOnThisThread(afterPass::add);
-    var handled = new CountDownLatch(1);
-    loop.submit(handled, false);
-    if (waits) {
-      loop.leaveToCarrier();
-      handled.await();
-    }
-    while (!afterPass.isEmpty()) {
-      afterPass.remove().run();
-    }
-    handled.await();
   }
 
   private static void submit(SerialExecutor<CountDownLatch> loop, boolean mayRunHere)
