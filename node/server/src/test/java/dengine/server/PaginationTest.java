@@ -87,7 +87,13 @@ final class PaginationTest {
     public void complete(int i, Object result) {}
   }
 
-  private record Pinned(long revision, List<Entry> entries) implements CurrentRecords {
+  /// @param searched the ranges in which a read has counted keys from the end
+  private record Pinned(long revision, List<Entry> entries, List<KeyRange> searched)
+      implements CurrentRecords {
+    Pinned(long revision, List<Entry> entries) {
+      this(revision, entries, new ArrayList<>());
+    }
+
     @Override
     public long time() {
       return timeOf(revision);
@@ -100,7 +106,12 @@ final class PaginationTest {
 
     @Override
     public Bytes keyFromEnd(KeyRange keys, long position) {
-      return within(keys).reversed().get((int) position - 1).key();
+      searched.add(keys);
+      return within(keys).reversed().stream()
+          .skip(position - 1)
+          .findFirst()
+          .map(Entry::key)
+          .orElse(null);
     }
 
     private List<Entry> within(KeyRange keys) {
@@ -201,6 +212,21 @@ final class PaginationTest {
     assertThat(pages).hasSize(200);
     assertThat(pages.stream().flatMap(page -> page.entries().stream()).map(Entry::key))
         .isEqualTo(IntStream.range(0, 2000).mapToObj(i -> listKey(1999 - i)).toList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"memory", "rocksdb"})
+  void aReversedPageDoesNotSearchFarForTheFewKeysThatRemain(String kind) {
+    KeyValueStore store = open(kind);
+    applyEach(store, 2000, PaginationTest::putKey);
+    RangeQuery page = ALL.at(store.revision()).reversed().limit(10);
+    applyEach(store, 2000, i -> i % 100 == 0 ? putKey(i) : CommandEncoder.PLAIN.delete(listKey(i)));
+    var current = new Pinned(store.revision(), store.query(ALL).entries());
+
+    var collector = RangeCollector.ofLargeResponse(page, MemoryBudget.wholeHeap());
+    var _ = RangeRead.collect(collector, store.history(), current);
+
+    assertThat(current.searched()).isNotEmpty().noneMatch(keys -> keys.contains(listKey(1900)));
   }
 
   @ParameterizedTest

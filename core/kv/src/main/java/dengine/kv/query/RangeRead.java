@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Runs a range query at the current revision or a past one.
 public final class RangeRead {
 
-  /// Finding the start of a window does not count toward the [ReadBudget], so it must be quick.
+  /// Counting keys back to a window's start is not charged to the [ReadBudget], so it must be
+  // quick.
   private static final int MAX_FIRST_WINDOW = 2048;
 
   private final VersionHistory history;
@@ -70,25 +71,30 @@ public final class RangeRead {
     return new RangeResult(page.revision(), page.entries(), total(query, page), true);
   }
 
-  /// The start of a window at the end of a range, with at most so many current keys and as many
-  /// from the history's index, which lists those that have since been deleted. Null if the whole
-  /// range is no larger.
+  /// Returns the start of the last window that has at most `size` current keys, and at most `size`
+  /// keys in the history's index, which lists the deleted ones. Null if that is the whole range.
   private @Nullable Bytes windowStart(KeyRange keys, long size) {
-    Bytes start = records.keyFromEnd(keys, size);
     if (revision == records.revision()) {
-      return start;
+      return records.keyFromEnd(keys, size);
     }
     ChangeLog log = history.current().log();
     ReadBudget budget = ReadBudget.current();
-    Bytes low = start == null ? keys.from() : start;
     Optional<Bytes> end = keys.to();
-    for (long indexed = 0; indexed < size; indexed++) {
+    for (long indexed = 1; indexed <= size; indexed++) {
       budget.spend(ReadBudget.SEEK_BYTES);
-      Bytes last = log.lastIndexedKey(new KeyRange(low, end));
-      if (last == null || last.equals(low)) {
-        return start;
+      Bytes last = log.lastIndexedKey(new KeyRange(keys.from(), end));
+      if (last == null || last.equals(keys.from())) {
+        return records.keyFromEnd(keys, size);
       }
       end = Optional.of(last);
+      // Either kind of key may be rare, so neither search may run far ahead of the other. RocksDB
+      // would pass over the tombstones of all the deleted keys in between, for every page.
+      if (Long.bitCount(indexed) == 1 || indexed == size) {
+        Bytes start = records.keyFromEnd(new KeyRange(last, keys.to()), size);
+        if (start != null) {
+          return start;
+        }
+      }
     }
     return end.orElseThrow();
   }
