@@ -464,7 +464,7 @@ public final class Runner<S, E> {
     }
     recordsTime = false;
     // Decided before the step, because the batch that takes a step along must be sealed next.
-    boolean maySend = window.admits(rows.open, inFlight.size(), now);
+    boolean maySend = window.admits(rows.open, inFlight, now);
     if (maySend) {
       running.background.step(now, !inFlight.isEmpty(), parts.capacities().stepRows());
     }

@@ -169,7 +169,7 @@ final class OrdinalSimulationTest {
   }
 
   /// The nodes start in any order. In half of the runs, the initial size is raised at some point.
-  /// In half of those, node 5 first starts after that, and is cut off then. Chance alone
+  /// In half of those, node 5 is held back until then, and starts cut off. Chance alone
   /// would bring that about in only one run of nine.
   private void startUnderFaults(OrdinalCluster cluster) {
     Random random = cluster.random;
