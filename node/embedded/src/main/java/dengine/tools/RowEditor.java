@@ -141,7 +141,8 @@ public final class RowEditor implements Editor {
       given = row.value();
       TableType type = classes.get(table.storedName());
       if (type != null && given != null && !row.isUnchanged()) {
-        byte[] read = asApplicationReads(type, key, given, call);
+        boolean keepsOld = change.getImported() && onlyAddsNulls(type, row);
+        byte[] read = keepsOld ? old : asApplicationReads(type, key, given, call);
         row = new EditedRow(table, key, old, read, row.changesScale());
       }
       requireCondition(change, row);
@@ -167,6 +168,26 @@ public final class RowEditor implements Editor {
     } catch (InvalidRequestException invalid) {
       throw Fault.invalid(String.valueOf(invalid.getMessage()));
     }
+  }
+
+  /// CSV has null for a component that an old row lacks. That is no change, unless the application
+  /// tells the two apart, as it does for a Kotlin property with a default.
+  private static boolean onlyAddsNulls(TableType type, EditedRow row) {
+    byte[] old = row.old();
+    byte[] given = row.value();
+    try {
+      return old != null
+          && given != null
+          && row.table().isSameWithoutNulls(old, given)
+          && Arrays.equals(rewritten(type, old), rewritten(type, given));
+    } catch (RuntimeException unreadable) {
+      return false; // the new row is checked next, and may replace an unreadable one
+    }
+  }
+
+  /// A row as a handler would store it again.
+  private static byte[] rewritten(TableType type, byte[] row) {
+    return type.rows().encode(type.rows().decode(row, null, false), null, null);
   }
 
   /// A decimal keeps its stored scale unless its value changes, because tools drop its zeros. They
@@ -206,7 +227,7 @@ public final class RowEditor implements Editor {
             "the application would never find this key, because it reads it as "
                 + keys.decode(key, 0));
       }
-      read = type.rows().encode(type.rows().decode(value, null, false), null, null);
+      read = rewritten(type, value);
     } catch (RuntimeException rejected) {
       throw Fault.invalid("the application rejects it: " + rejected.getMessage());
     }

@@ -114,7 +114,7 @@ final class Decimals {
           (key, entry) ->
               copy.put(
                   replace(key, List.of(path), change),
-                  replace(entry, List.of(path, SchemaValues.comparable(key)), change)));
+                  replace(entry, List.of(path, SchemaValues.comparable(key, false)), change)));
       return copy.size() == map.size() ? copy : map;
     }
     if (value instanceof Collection<?> elements) {

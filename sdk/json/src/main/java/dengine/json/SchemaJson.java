@@ -64,9 +64,12 @@ public final class SchemaJson {
 
   /// Whether the values that fill two arrays from an offset on differ at most in the order of
   /// their records' fields and in notation. For example, 19.9 is the same as 19.90.
-  public boolean isSame(byte[] one, byte[] other, int from) throws IOException {
-    return SchemaValues.comparable(read(one, from))
-        .equals(SchemaValues.comparable(read(other, from)));
+  ///
+  /// @param ignoresNulls whether a field that is null counts as absent
+  public boolean isSame(byte[] one, byte[] other, int from, boolean ignoresNulls)
+      throws IOException {
+    return SchemaValues.comparable(read(one, from), ignoresNulls)
+        .equals(SchemaValues.comparable(read(other, from), ignoresNulls));
   }
 
   /// Encodes a replacement with the old notation of each decimal whose value has not changed. Both

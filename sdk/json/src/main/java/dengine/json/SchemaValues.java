@@ -23,20 +23,28 @@ final class SchemaValues {
 
   /// Converts a value so that `equals` ignores the order of a record's fields and the notation of
   /// decimals, but not the order of a map or a set.
-  static Object comparable(@Nullable Object value) {
+  ///
+  /// @param ignoresNulls whether a field that is null counts as absent
+  static Object comparable(@Nullable Object value, boolean ignoresNulls) {
     if (value == null) {
       return Optional.empty();
     }
     if (value instanceof FieldsShape.Values record) {
       Map<String, Object> fields = new HashMap<>();
-      record.forEach((name, field) -> fields.put(name, comparable(field)));
+      record.forEach(
+          (name, field) -> {
+            if (!ignoresNulls || (field != null && !Optional.empty().equals(field))) {
+              fields.put(name, comparable(field, ignoresNulls));
+            }
+          });
       return fields;
     }
     if (value instanceof Map<?, ?> map) {
-      return Map.entry(comparable(map.keySet()), comparable(map.values()));
+      return Map.entry(
+          comparable(map.keySet(), ignoresNulls), comparable(map.values(), ignoresNulls));
     }
     if (value instanceof Collection || value instanceof Object[] || value instanceof Optional) {
-      return elements(value).stream().map(SchemaValues::comparable).toList();
+      return elements(value).stream().map(it -> comparable(it, ignoresNulls)).toList();
     }
     return value instanceof byte[] bytes
         ? Arrays.toString(bytes)

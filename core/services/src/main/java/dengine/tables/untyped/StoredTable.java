@@ -304,9 +304,19 @@ public final class StoredTable {
 
   /// See [SchemaJson#isSame].
   public boolean isSame(byte[] row, byte[] other) {
+    return isSame(row, other, false);
+  }
+
+  /// Like [#isSame(byte[], byte[])], but one row may have null where the other lacks the field.
+  public boolean isSameWithoutNulls(byte[] row, byte[] other) {
+    return isSame(row, other, true);
+  }
+
+  private boolean isSame(byte[] row, byte[] other, boolean ignoresNulls) {
     try {
       return Arrays.equals(row, other)
-          || (row[0] == other[0] && allowingMissingFields().format(row[0]).isSame(row, other, 1));
+          || (row[0] == other[0]
+              && allowingMissingFields().format(row[0]).isSame(row, other, 1, ignoresNulls));
     } catch (IOException malformed) {
       return false;
     }

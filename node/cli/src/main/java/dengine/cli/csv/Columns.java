@@ -142,17 +142,17 @@ final class Columns {
     return key;
   }
 
-  /// @param isVerbatim whether the line is from an export, which leaves a field empty if the row is
+  /// @param isExported whether the line is from an export, which leaves a field empty if the row is
   ///     older than its component
   /// @throws CommandException if a field does not fit its type
-  RowChange row(long line, boolean isVerbatim, Fields fields) {
+  RowChange row(long line, boolean isExported, Fields fields) {
     List<Object> key = key(line, fields);
     Map<String, @Nullable Object> record = new LinkedHashMap<>();
     components.forEach(
         (name, column) -> {
           ValueType type = table.row.part(name);
           boolean mayBeAbsent =
-              isVerbatim && type.isPrimitive() && !table.row.required.contains(name);
+              isExported && type.isPrimitive() && !table.row.required.contains(name);
           if (!mayBeAbsent || fields.get(column, type) != null) {
             record.put(name, field(line, column, type, fields));
           }

@@ -1,6 +1,7 @@
 package dengine.cli.csv;
 
 import dengine.cli.context.CommandException;
+import dengine.cli.csv.FlatOptions.ApostropheChoice;
 import dengine.proto.v1.RowChange;
 import java.io.IOException;
 import java.util.List;
@@ -100,7 +101,7 @@ final class CsvRows {
     }
     return columns.row(
         line.number(),
-        isVerbatim,
+        isVerbatim || file.options().apostrophes == ApostropheChoice.REMOVE,
         (column, type) ->
             fields.read(
                 line.fields().get(column),

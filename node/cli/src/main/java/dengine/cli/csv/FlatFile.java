@@ -103,7 +103,7 @@ public record FlatFile(
         throw columns.unnamedValue(line, columns.unnamed().getFirst());
       }
       action.accept(
-          columns.row(line, /* isVerbatim= */ false, (column, _) -> fields.get(names.get(column))),
+          columns.row(line, /* isExported= */ false, (column, _) -> fields.get(names.get(column))),
           line);
     }
 

@@ -107,7 +107,7 @@ final class CsvExportTest {
   }
 
   record After(Table<Long, After.Row> rows) {
-    record Row(String name, int visits) {}
+    record Row(String name, int visits, String topic) {}
   }
 
   private static final Service<State, Void> SERVICE =
@@ -341,19 +341,34 @@ final class CsvExportTest {
 
   @Test
   @Tag("medium")
-  void aRowThatIsOlderThanAComponentComesBackWithoutIt() {
+  void aRowThatIsOlderThanAComponentComesBackWithoutIt() throws IOException {
     var before = Service.transactional("shop", Before.class);
     try (var own = new ShopNodes(directory, 1, before, "monitoring.data_tools", "true")) {
       ShopNodes.eventually(
           () -> own.output("service", "put", "shop", "rows", "1", "{\"name\":\"a\"}"));
       own.deploy(1, Service.transactional("shop", After.class));
       ShopNodes.eventually(
-          () -> own.output("service", "put", "shop", "rows", "2", "{\"name\":\"b\",\"visits\":3}"));
+          () ->
+              own.output(
+                  "service",
+                  "put",
+                  "shop",
+                  "rows",
+                  "2",
+                  "{\"name\":\"b\",\"visits\":3,\"topic\":\"t\"}"));
 
       Path file = export(own, "rows", "database");
 
-      assertThat(file).hasContent("key,name,visits\n\"1\",\"a\",\n\"2\",\"b\",\"3\"");
+      assertThat(file).hasContent("key,name,topic,visits\n\"1\",\"a\",,\n\"2\",\"b\",\"t\",\"3\"");
       assertThat(importInto(own, "rows --key-columns key", file)).contains("\"unchanged\":2");
+      String sheet = "rows --key-columns key --apostrophes remove";
+      assertThat(importInto(own, sheet, export(own, "rows", "spreadsheet")))
+          .contains("\"unchanged\":2");
+
+      Files.writeString(file, "key,name,topic,visits\n1,a,new,\n2,b,,3\n");
+      assertThat(importInto(own, sheet, file)).contains("rows that differ: 2");
+      Files.writeString(file, "key,name,topic,visits\n2,b,t,\n");
+      assertThat(importInto(own, sheet + " --replace", file)).contains("visits would be erased");
     }
   }
 }
