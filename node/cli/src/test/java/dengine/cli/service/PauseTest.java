@@ -9,6 +9,9 @@ import dengine.api.RateLimitedException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedService;
 import dengine.fixtures.TestPorts;
+import dengine.kv.access.ForwardingStore;
+import dengine.kv.command.StoreVersion;
+import dengine.kv.memory.KvStore;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import java.nio.file.Path;
@@ -123,7 +126,7 @@ final class PauseTest {
 
     assertThat(post.restore("staging", "--paused")).isZero();
 
-    assertThat(post.shell.err).contains("post are paused").doesNotContain("will run");
+    assertThat(post.shell.err).contains("post are paused").doesNotContain("will run", "rollback");
     try (var engine = post.start("staging")) {
       var service = post.consuming(engine);
       service.submit(new Post.Remind(Duration.ZERO));
@@ -136,6 +139,28 @@ final class PauseTest {
     try (var engine = post.start("staging")) {
       awaitWork(post, post.consuming(engine), 6);
     }
+  }
+
+  @Test
+  @Tag("medium")
+  void restoringABackupFromBeforeAnUpgradeWarnsThatItEndsRollbacks() {
+    Post post = new Post(directory);
+    var earlier =
+        new ForwardingStore(new KvStore()) {
+          @Override
+          public int newestVersion() {
+            return StoreVersion.FLOOR;
+          }
+        };
+    var builder = EmbeddedEngine.builder(post.config("production").build());
+    try (var engine = builder.store(earlier).service(Post.SERVICE).start()) {
+      engine.service(Post.SERVICE).submit(new Post.Send("pending"));
+      post.backUp();
+    }
+
+    assertThat(post.restore("copy")).isZero();
+
+    assertThat(post.shell.err).contains("To keep a rollback possible");
   }
 
   @ParameterizedTest
