@@ -114,8 +114,37 @@ record ClusterStatus(
     }
     if (leader.isEmpty()) {
       throw new CommandException(
-          ExitCode.UNAVAILABLE, "no leader among the nodes at " + endpoints + ": " + whyNoLeader());
+          ExitCode.UNAVAILABLE,
+          unreachableLeader()
+              .orElseGet(() -> "no leader among the nodes at " + endpoints + ": " + whyNoLeader()));
     }
+  }
+
+  /// Names the leader that a member follows but this client cannot reach, with the reason. Only the
+  /// highest term counts, because the leader of an earlier one may have been replaced.
+  Optional<String> unreachableLeader() {
+    return reachable()
+        .filter(node -> node.standing() == NodeReport.Standing.MEMBER)
+        .max(
+            Comparator.comparingLong(NodeReport.Reachable::term)
+                .thenComparing(node -> node.leaderId() != 0))
+        .filter(node -> node.leaderId() != 0)
+        .filter(node -> reachable().noneMatch(other -> other.id() == node.leaderId()))
+        .map(
+            node ->
+                "node %d reports that node %d is the leader, but this client %s"
+                    .formatted(node.id(), node.leaderId(), whyUnreachable(node.leaderId())));
+  }
+
+  private String whyUnreachable(int id) {
+    return only(NodeReport.Unreachable.class)
+        .filter(node -> ids.getOrDefault(node.address(), 0) == id)
+        .findFirst()
+        .map(
+            node ->
+                "cannot reach it at %s (%s)".formatted(node.address(), node.reason())
+                    + (node.remedy().isEmpty() ? "" : ": " + node.remedy()))
+        .orElse("does not know its address");
   }
 
   /// Why there is no leader, as far as that is known: how many nodes responded, and what they wait

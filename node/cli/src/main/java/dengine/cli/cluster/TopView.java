@@ -45,7 +45,9 @@ record TopView(ClusterStatus now, Optional<ClusterStatus> before, Duration elaps
               parts.add(rate(commitsPerSecond(leader)) + " commits/s");
               parts.add(rate(requestsPerSecond()) + " requests/s");
             },
-            () -> parts.add("no leader: " + now.whyNoLeader()));
+            () ->
+                parts.add(
+                    now.unreachableLeader().orElseGet(() -> "no leader: " + now.whyNoLeader())));
     return String.join("  ", parts);
   }
 

@@ -13,6 +13,7 @@ import dengine.cli.output.Json;
 import dengine.cli.output.OutputFormat;
 import dengine.cli.output.Table;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,12 +58,13 @@ public final class TransferCommand extends ClusterCommand {
         admin -> {
           long end = System.nanoTime() + cluster.timeout().toNanos();
           boolean transferred = transfer(admin);
-          Optional<NodeReport.Reachable> leader = awaitLeader(admin, endpoints, end);
+          ClusterStatus status = awaitLeader(admin, endpoints, end);
+          Optional<NodeReport.Reachable> leader = status.leader();
           if (!transferred) {
             context.report("node " + to + " is already the leader");
           }
           if (leader.isEmpty()) {
-            printNoLeader(transferred);
+            printNoLeader(transferred, status);
             return ExitCode.NEGATIVE;
           }
           print(leader.get());
@@ -84,38 +86,43 @@ public final class TransferCommand extends ClusterCommand {
     }
   }
 
-  /// Polls the nodes until one of them reports that it leads; empty if none does in time.
-  private Optional<NodeReport.Reachable> awaitLeader(
-      Admin admin, ConnectionOptions.Endpoints endpoints, long end) {
-    Optional<NodeReport.Reachable> leader = Optional.empty();
+  /// Polls the nodes until one of them reports that it leads, or the time is up.
+  private ClusterStatus awaitLeader(Admin admin, ConnectionOptions.Endpoints endpoints, long end) {
+    ClusterStatus status = ClusterStatus.of(List.of(), Map.of());
     Connector connector = cluster.connector(context);
     Duration poll = FIRST_POLL;
-    while (leader.isEmpty() && System.nanoTime() - end < 0) {
-      List<NodeReport> reports =
-          connector.status(
-              addresses(admin.withDeadline(left(end, poll)), endpoints), left(end, poll));
+    while (status.leader().isEmpty() && System.nanoTime() - end < 0) {
+      Map<String, Integer> ids = memberIds(admin.withDeadline(left(end, poll)));
+      Set<String> addresses = new LinkedHashSet<>(ids.keySet());
+      addresses.addAll(endpoints.endpoints());
+      ClusterStatus polled =
+          ClusterStatus.of(connector.status(List.copyOf(addresses), left(end, poll)), ids);
       poll = left(end, poll).multipliedBy(2);
-      leader = ClusterStatus.of(reports, Map.of()).leader();
-      if (leader.isEmpty() && !pause()) {
+      // The last polls have too little time, so their timeouts must not replace a known reason.
+      boolean isComplete = !ids.isEmpty() && !polled.isAnySilent();
+      if (isComplete || polled.leader().isPresent() || status.unreachableLeader().isEmpty()) {
+        status = polled;
+      }
+      if (status.leader().isEmpty() && !pause()) {
         break;
       }
     }
-    return leader;
+    return status;
   }
 
-  private static List<String> addresses(Admin admin, ConnectionOptions.Endpoints endpoints) {
-    Set<String> addresses = new LinkedHashSet<>();
+  /// The ids of the members by address.
+  private static Map<String, Integer> memberIds(Admin admin) {
+    Map<String, Integer> ids = new LinkedHashMap<>();
     try {
       for (ClusterMember member : admin.members()) {
         if (!member.address().isEmpty()) {
-          addresses.add(member.address());
+          ids.put(member.address(), member.id());
         }
       }
     } catch (DEngineException e) {
       // The members are unknown: use the given addresses only.
     }
-    addresses.addAll(endpoints.endpoints());
-    return List.copyOf(addresses);
+    return ids;
   }
 
   private static Duration left(long end, Duration poll) {
@@ -142,12 +149,17 @@ public final class TransferCommand extends ClusterCommand {
   }
 
   /// Prints no leader to standard output, so that a script cannot mistake anything for one.
-  private void printNoLeader(boolean transferred) {
+  private void printNoLeader(boolean transferred, ClusterStatus status) {
     if (output == OutputFormat.JSON) {
       context.out().println(Json.of(Json.object("leader", null)));
     }
-    context.report(
-        (transferred ? "leadership was transferred, but " : "")
-            + "no node reports being the leader yet: see 'dengine status'");
+    Optional<String> unreachable = status.unreachableLeader();
+    if (unreachable.isPresent()) {
+      context.report((transferred ? "leadership was transferred; " : "") + unreachable.get());
+    } else {
+      context.report(
+          (transferred ? "leadership was transferred, but " : "")
+              + "no node reports being the leader yet: see 'dengine status'");
+    }
   }
 }

@@ -131,6 +131,27 @@ final class MemberCommandTest {
   }
 
   @Test
+  void aTransferToANodeThatTheClientCannotReachSaysWhy() {
+    var member = NodeReport.Standing.MEMBER;
+    shell.reports.add(
+        new NodeReport.Reachable(
+            "h:1", 1, 0xbeef, "follower", 7, 3, 9, 9, 9, member, List.of(), Optional.empty()));
+    shell.reports.add(new NodeReport.Unreachable("h:3", "wrong certificate"));
+
+    shell.runUntil(
+        code -> {
+          assertThat(code).isEqualTo(1);
+          assertThat(shell.out).isEmpty();
+          assertThat(shell.err)
+              .isEqualTo(
+                  "dengine: leadership was transferred; node 1 reports that node 3 is the leader,"
+                      + " but this client cannot reach it at h:3 (wrong certificate)\n");
+        },
+        "transfer",
+        "3");
+  }
+
+  @Test
   void aTransferToTheLeaderIsANoOpAndOneToANonMemberIsRejected() {
     shell.reports.add(
         new NodeReport.Reachable(

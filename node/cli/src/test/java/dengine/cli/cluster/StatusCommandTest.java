@@ -106,6 +106,7 @@ final class StatusCommandTest {
   void aClusterWithoutALeaderIsExitCodeFiveAndIsStillShown() {
     shell.store.failure = new ClusterUnavailableException("no node answered");
     shell.reports.remove(1);
+    shell.reports.set(0, follower(List.of(), Optional.empty()));
 
     assertThat(shell.run("status", "-e", "h:1,h:3", "-t", "1ms")).isEqualTo(5);
 
@@ -115,6 +116,44 @@ final class StatusCommandTest {
         .isEqualTo(
             "dengine: no leader among the nodes at h:1,h:3 (--endpoints): 1 of 2 responding;"
                 + " a leader needs a majority of the voters\n");
+  }
+
+  @Test
+  void aLeaderThatOnlyTheFollowersReachIsNamedWithTheReason() {
+    shell.reports.set(1, new NodeReport.Unreachable("h:2", "wrong certificate", "replace it"));
+    String message =
+        "node 1 reports that node 2 is the leader, but this client cannot reach it at h:2"
+            + " (wrong certificate): replace it";
+
+    assertThat(shell.run("status", "-t", "1ms")).isEqualTo(5);
+    assertThat(shell.err).isEqualTo("dengine: " + message + "\n");
+
+    assertThat(shell.run("top", "--count", "1")).isEqualTo(5);
+    assertThat(shell.out).contains(message).doesNotContain("no leader");
+  }
+
+  @Test
+  void aLeaderWhoseAddressIsUnknownIsNamedToo() {
+    shell.store.members.clear();
+    shell.reports.remove(1);
+
+    assertThat(shell.run("status", "-t", "1ms")).isEqualTo(5);
+
+    assertThat(shell.err)
+        .contains("node 2 is the leader, but this client does not know its address");
+  }
+
+  @Test
+  void theLeaderOfAnEarlierTermIsNotNamed() {
+    shell.reports.set(1, new NodeReport.Unreachable("h:2", "down"));
+    shell.reports.set(
+        2,
+        new NodeReport.Reachable(
+            "h:3", 3, 0xbeef, "candidate", 8, 0, 9, 9, 9, MEMBER, List.of(), Optional.empty()));
+
+    assertThat(shell.run("status", "-t", "1ms")).isEqualTo(5);
+
+    assertThat(shell.err).contains("no leader among the nodes");
   }
 
   @Test
@@ -148,6 +187,7 @@ final class StatusCommandTest {
   void aNodeThatWaitsForAnotherClusterDoesNotExplainWhyThisOneHasNoLeader() {
     shell.store.failure = new ClusterUnavailableException("no node answered");
     shell.reports.remove(1);
+    shell.reports.set(0, follower(List.of(), Optional.empty()));
     shell.reports.add(node(4, NodeReport.Standing.FOUNDING));
 
     assertThat(shell.run("status", "-e", "h:1,h:3,h:4", "-t", "1ms")).isEqualTo(5);

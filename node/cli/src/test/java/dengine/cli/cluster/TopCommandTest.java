@@ -200,6 +200,10 @@ final class TopCommandTest {
   void aClusterWithoutALeaderIsShownAndIsExitCodeFive() {
     shell.store.failure = new ClusterUnavailableException("no node answered");
     shell.reports.remove(1);
+    shell.reports.set(
+        0,
+        new NodeReport.Reachable(
+            "h:1", 1, 0xbeef, "follower", 7, 0, 9, 9, 9, MEMBER, List.of(), Optional.empty()));
 
     assertThat(shell.run("top", "-e", "h:1,h:3", "--count", "1")).isEqualTo(5);
 
