@@ -2,14 +2,18 @@ package dengine.cli.storage;
 
 import dengine.cli.context.PathCheck;
 import dengine.kv.access.KeyCount;
+import dengine.proto.v1.ServiceInfo;
 import dengine.raft.ClusterVersion;
 import dengine.raft.SnapshotPoint;
 import dengine.storage.snapshot.SnapshotFile;
+import dengine.tools.direct.DirectTools;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /// Checks that a node can start from the state in a backup. The checksums of the file only show
 /// that it holds what was written.
@@ -30,6 +34,23 @@ final class BackupState {
     } catch (IllegalArgumentException malformedRules) {
       throw unusable(file, new IOException(malformedRules.getMessage(), malformedRules));
     }
+  }
+
+  /// The number of rows of each service, by name. A cell with a value counts as a row.
+  ///
+  /// @param backup must be that of a key-value store
+  static Map<String, Long> countRows(Path file, SnapshotFile backup) {
+    Map<String, Long> rows = new TreeMap<>();
+    try (var services = DirectTools.inspect(backup)) {
+      for (ServiceInfo service : services.list()) {
+        rows.put(
+            service.getName(),
+            service.getTablesList().stream().mapToLong(ServiceInfo.Table::getRows).sum());
+      }
+    } catch (IOException e) {
+      throw unusable(file, e);
+    }
+    return rows;
   }
 
   /// Rejects an empty state, which would pass for that of an application's own state machine. One

@@ -9,6 +9,7 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.context.InputFiles;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Json;
+import dengine.cli.output.OutputFormat;
 import dengine.cli.output.OutputOption;
 import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StorageException;
@@ -21,7 +22,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -122,7 +125,8 @@ public final class SnapshotCommand {
   @Command(
       name = "verify",
       description = {
-        "Check every byte of a backup or snapshot file, and count its keys.",
+        "Check every byte of a backup or snapshot file, and count its keys and the rows of each"
+            + " service.",
         "If the backup has an archive, check that too, and show how far a replay can reach. Exit"
             + " code 74: the backup is corrupt, or a file of its archive is corrupt or missing."
       })
@@ -141,13 +145,31 @@ public final class SnapshotCommand {
       try (SnapshotFile snapshot = SnapshotFile.open(Disk.system(), file)) {
         snapshot.verify();
         Map<String, @Nullable Object> facts = description(snapshot);
-        BackupState.countKeys(file, snapshot).ifPresent(keys -> facts.put("keys", keys));
+        OptionalLong keys = BackupState.countKeys(file, snapshot);
+        if (keys.isPresent()) {
+          facts.put("keys", keys.getAsLong());
+          addServices(BackupState.countRows(file, snapshot), facts);
+        }
         int code = archives.verify(file, snapshot, facts, context);
         output.print(context, facts);
         return code;
       } catch (StorageException.Corrupt e) {
         throw BackupFile.unusable(file, e);
       }
+    }
+
+    private void addServices(Map<String, Long> rows, Map<String, @Nullable Object> facts) {
+      if (rows.isEmpty()) {
+        return;
+      }
+      var services = rows.entrySet().stream();
+      facts.put(
+          "services",
+          output.format == OutputFormat.JSON
+              ? services.map(it -> Json.object("name", it.getKey(), "rows", it.getValue())).toList()
+              : services
+                  .map(it -> it.getKey() + " (rows: " + it.getValue() + ")")
+                  .collect(Collectors.joining(", ")));
     }
 
     private static Map<String, @Nullable Object> description(SnapshotFile file) {

@@ -127,6 +127,21 @@ final class StoredServicesTest {
     }
   }
 
+  @Test
+  void verifyingABackupShowsTheRowsOfItsServices() {
+    String file = directory.resolve("backup").toString();
+    try (var nodes = new ShopNodes(directory, 1, ONE)) {
+      fill(nodes, 3, "tea");
+      nodes.output("snapshot", "save", file);
+    }
+    Shell shell = new Shell();
+
+    assertThat(shell.run("snapshot", "verify", file)).as(shell.err).isZero();
+    assertThat(shell.out).containsPattern("keys +0\nservices +shop \\(rows: 5\\)\nverdict +ok");
+    assertThat(shell.run("snapshot", "verify", file, "-o", "json")).isZero();
+    assertThat(shell.out).contains("\"keys\":0,\"services\":[{\"name\":\"shop\",\"rows\":5}]");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"memory", "rocksdb"})
   @Tag("medium")
