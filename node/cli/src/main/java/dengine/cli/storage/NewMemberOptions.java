@@ -2,14 +2,17 @@ package dengine.cli.storage;
 
 import dengine.cli.context.CommandContext;
 import dengine.cli.context.CommandException;
+import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Json;
 import dengine.engine.spi.MetaStore;
+import dengine.engine.spi.StorageException;
 import dengine.raft.Membership;
 import dengine.server.config.ClusterMember;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.storage.NewDirectory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -94,6 +97,20 @@ public final class NewMemberOptions {
       UsedClusterIds.rejectIfInDirectories(directory, founding);
     }
     return founding;
+  }
+
+  /// The error for a restore into a directory that is not empty. Without a node's identity, the
+  /// file in the way may be the user's own, so the original exception names it.
+  RuntimeException directoryInUse(StorageException.NotEmpty notEmpty) {
+    if (!Files.exists(directory.resolve("IDENTITY"))) {
+      return notEmpty;
+    }
+    return new CommandException(
+        ExitCode.NODE_STOPPED,
+        "directory "
+            + directory
+            + " holds the data of a node; nothing was restored: stop that node and move the"
+            + " directory aside, or choose another --dir");
   }
 
   /// What to print about the new directory.

@@ -254,6 +254,8 @@ public final class SnapshotCommand {
         }
       } catch (StorageException.Corrupt e) {
         throw BackupFile.unusable(file, e);
+      } catch (StorageException.NotEmpty e) {
+        throw member.directoryInUse(e);
       }
       output.print(context, facts);
       return ExitCode.OK;

@@ -116,6 +116,27 @@ final class FileCommandsTest {
   }
 
   @Test
+  void aRestoreIntoTheDirectoryOfANodeSaysWhatToDo() {
+    assertThat(restore(data)).isEqualTo(74);
+
+    assertThat(shell.err)
+        .isEqualTo(
+            "dengine: directory "
+                + data
+                + " holds the data of a node; nothing was restored: stop that node and move the"
+                + " directory aside, or choose another --dir\n");
+  }
+
+  @Test
+  void aRestoreIntoADirectoryWithoutANodeNamesTheConflictingFile() throws IOException {
+    Files.createFile(tempDir.resolve("state"));
+
+    assertThat(restore(tempDir)).isEqualTo(74);
+
+    assertThat(shell.err).contains("it contains state");
+  }
+
+  @Test
   void aSnapshotThatWasCopiedWithoutItsPartsIsReportedAsSuch() throws IOException {
     Path copy = tempDir.resolve("copy.snap");
     try (var files = Files.list(data)) {
