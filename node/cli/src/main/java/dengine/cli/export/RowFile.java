@@ -22,17 +22,15 @@ import org.jspecify.annotations.Nullable;
 /// @param table selects the rows to read, and is the table of rows that name none; null for all
 public record RowFile(Path path, String name, @Nullable String table) implements RowSource {
   private static final List<String> FIELDS = List.of("table", "key", "value", "conversions");
-  private static final String FLAT = ". For CSV or flat JSON, pass --table and --key-columns";
   private static final String EXPECTED =
-      "expected a JSON object with a table, a key and a value, as 'service export' writes it"
-          + FLAT;
+      "expected a JSON object with a table, a key and a value, as 'service export' writes it";
 
   @Override
   public void forEach(ObjLongConsumer<RowChange> action) throws IOException {
     try (InputStream in = Files.newInputStream(path)) {
       InputText text =
           new InputText(in, ". If it is a backup, extract its rows with 'service export'");
-      new JsonRows(this, text, EXPECTED)
+      new JsonRows(this, text, EXPECTED + flatFileHint())
           .forEach(
               (json, line) -> {
                 RowChange row = parse(text, json);
@@ -41,6 +39,12 @@ public record RowFile(Path path, String name, @Nullable String table) implements
                 }
               });
     }
+  }
+
+  private String flatFileHint() {
+    return ". For CSV or flat JSON, pass "
+        + (table == null ? "--table and " : "")
+        + "--key-columns";
   }
 
   private RowChange parse(InputText text, JsonReader json) throws IOException {
@@ -65,7 +69,7 @@ public record RowFile(Path path, String name, @Nullable String table) implements
     try {
       fields.requireOnly(FIELDS);
     } catch (IllegalArgumentException unknown) {
-      throw new IllegalArgumentException(unknown.getMessage() + FLAT, unknown);
+      throw new IllegalArgumentException(unknown.getMessage() + flatFileHint(), unknown);
     }
     fields.requireString("table");
     require(fields.has("table") || table != null, "table is missing; add it, or pass --table");

@@ -61,6 +61,16 @@ final class RowFileTest {
   }
 
   @Test
+  void aFlatFileIsRejectedWithOnlyTheMissingOptions() {
+    for (String flat : List.of("id,text\n1,a\n", "{'id':1}")) {
+      assertThatThrownBy(() -> read(flat, StandardCharsets.UTF_8, "t"))
+          .hasMessageContaining("pass --key-columns");
+      assertThatThrownBy(() -> read(flat, StandardCharsets.UTF_8, null))
+          .hasMessageContaining("pass --table and --key-columns");
+    }
+  }
+
+  @Test
   void anErrorNamesTheLineOnWhichTheRowStarts() {
     Map.of(
             "{'table':'t','key':1}",
