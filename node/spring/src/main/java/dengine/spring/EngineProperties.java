@@ -7,6 +7,7 @@ import static dengine.spring.NodeSettings.LISTEN_ADDRESS;
 import static dengine.spring.NodeSettings.PATTERN;
 
 import dengine.api.DEngineException;
+import dengine.api.EngineStoppedException;
 import dengine.api.spi.UnusableSettingException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedNode;
@@ -20,6 +21,8 @@ import dengine.machine.SimpleStateMachine;
 import dengine.server.config.ConfigException;
 import dengine.tls.TlsFileException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -30,7 +33,8 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
 
-/// Starts an engine or a replica with the application's properties. Its errors name the property.
+/// Starts an engine or a replica with the application's properties. An error names the property
+/// that has caused it, if there is one.
 final class EngineProperties {
 
   private final DEngineProperties all;
@@ -152,10 +156,18 @@ final class EngineProperties {
       node = starter.get();
     } catch (ConfigException unsupported) {
       throw settings.explain(unsupported);
+    } catch (StorageException.Inconsistent
+        | StorageException.Corrupt
+        | EngineStoppedException notAProperty) {
+      throw new NodeStartException(notAProperty);
     } catch (StorageException unusable) {
       throw settings.blame(unusable, DIRECTORY);
-    } catch (UncheckedIOException cannotOpen) {
-      throw settings.blame(cannotOpen, causeOf(cannotOpen), PATTERN);
+    } catch (UnusableSettingException cannotOpen) {
+      throw settings.blame(cannotOpen, cannotOpen.setting(), PATTERN);
+    } catch (UncheckedIOException failure) {
+      throw isAboutAddress(failure)
+          ? settings.blame(failure, LISTEN_ADDRESS, PATTERN)
+          : new NodeStartException(failure);
     } catch (DEngineException notAdded) {
       throw settings.blame(notAdded, JOIN, PATTERN);
     } catch (TlsFileException unusable) {
@@ -173,9 +185,9 @@ final class EngineProperties {
     return node;
   }
 
-  /// The setting of the port or file that could not be opened.
-  private static String causeOf(UncheckedIOException failure) {
-    return failure instanceof UnusableSettingException named ? named.setting() : LISTEN_ADDRESS;
+  private static boolean isAboutAddress(UncheckedIOException failure) {
+    return failure.getCause() instanceof BindException
+        || failure.getCause() instanceof UnknownHostException;
   }
 
   private MemoryBudget memory() {

@@ -343,7 +343,7 @@ class ReplicaTest {
   void theDirectoryOfAKeyValueStoreIsNamed() {
     withoutMachine().run(context -> context.getBean(Client.class).put("greeting", "hello"));
 
-    fails(application(), "Property dengine.embedded.directory with value '" + data);
+    fails(application(), "the data in " + data + " belongs to the key-value store");
   }
 
   @ParameterizedTest
