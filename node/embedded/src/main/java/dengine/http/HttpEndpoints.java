@@ -62,11 +62,14 @@ public final class HttpEndpoints implements AutoCloseable {
       address = new HostPort(at.host(), bind(at)).toString();
     } catch (BindException e) {
       close();
+      String advice =
+          String.valueOf(e.getMessage()).contains(" in use")
+              ? "check whether this node is already running. If not, stop the process that uses the"
+                  + " address, or choose another "
+                  + setting
+              : "choose another " + setting + ", or stop the process that uses this one";
       throw new UnusableSettingException(
-          setting,
-          "cannot listen on %s (%s); choose another %s, or stop the process that uses this one"
-              .formatted(at, e.getMessage(), setting),
-          e);
+          setting, "cannot listen on %s (%s); %s".formatted(at, e.getMessage(), advice), e);
     }
   }
 

@@ -1,6 +1,7 @@
 package dengine.spring;
 
 import dengine.engine.spi.StorageException;
+import java.net.BindException;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -12,10 +13,12 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.origin.Origin;
+import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 
 /// A failure analyzer that reports which property prevented startup. Spring Boot's own analyzer
 /// prints a stack trace instead if the property is missing or is a YAML list.
+@Order(0) // before Spring Boot's analyzers, which also accept these failures
 final class InvalidPropertyAnalyzer
     extends AbstractFailureAnalyzer<InvalidConfigurationPropertyValueException> {
 
@@ -54,6 +57,13 @@ final class InvalidPropertyAnalyzer
       for (Throwable failure : cause.getSuppressed()) {
         if (failure instanceof StorageException) {
           return actionForData(failure, place);
+        }
+        if (failure.getCause() instanceof BindException bind
+            && String.valueOf(bind.getMessage()).contains(" in use")) {
+          return "Check whether this instance is already running. If it is not, stop the process"
+              + " that uses the address, or change the property, which is set in "
+              + place
+              + ".";
         }
       }
     }
