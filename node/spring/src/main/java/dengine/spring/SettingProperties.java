@@ -2,12 +2,16 @@ package dengine.spring;
 
 import static dengine.spring.DEngineProperties.invalid;
 
+import dengine.server.config.ConfigException;
 import dengine.server.config.EffectiveSetting;
 import dengine.server.config.ServerConfig;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
@@ -21,6 +25,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
@@ -38,6 +43,8 @@ final class SettingProperties {
       KEYS.stream()
           .map(key -> name(key.substring(0, key.indexOf('.'))))
           .collect(Collectors.toUnmodifiableSet());
+
+  private static final Pattern SUGGESTION = Pattern.compile("did you mean (\\S+)\\?");
 
   private SettingProperties() {}
 
@@ -85,12 +92,31 @@ final class SettingProperties {
     boolean variables = source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
     for (ConfigurationPropertyName name : names) {
       if (isInSection(name) && !isKnown(name, variables)) {
-        // The value may be a secret that was put in the wrong place.
-        throw invalid(
-            name.toString(),
-            "(hidden)",
-            "there is no such setting; docs/configuration.md lists the settings");
+        throw unknown(name);
       }
+    }
+  }
+
+  private static RuntimeException unknown(ConfigurationPropertyName name) {
+    String advice =
+        similarKey(name.toString().substring(PREFIX.length()).replace('-', '_'))
+            .map(key -> "did you mean " + property(key) + "?")
+            .orElse("docs/spring-boot.md and docs/configuration.md list the settings");
+    // The value may be a secret that was put in the wrong place.
+    return invalid(name.toString(), "(hidden)", "there is no such setting; " + advice);
+  }
+
+  /// The suggestion that the same mistake gets in a configuration file.
+  private static Optional<String> similarKey(String key) {
+    try {
+      ServerConfig.builder().set(key, "").build();
+      return Optional.empty();
+    } catch (ConfigException rejected) {
+      return SUGGESTION
+          .matcher(rejected.problems().get(0))
+          .results()
+          .map(m -> m.group(1))
+          .findAny();
     }
   }
 
@@ -119,11 +145,27 @@ final class SettingProperties {
     return ConfigurationPropertyName.of(property(key));
   }
 
-  /// Keeps Spring Boot from rejecting the long forms, which [DEngineProperties] does not bind.
+  /// Keeps Spring Boot from rejecting the long forms, which [DEngineProperties] does not bind,
+  /// and replaces its errors for a misspelled name and for a hexadecimal cluster id.
   static final class LongFormExemption extends AbstractBindHandler {
 
     LongFormExemption(BindHandler parent) {
       super(parent);
+    }
+
+    @Override
+    public @Nullable Object onFailure(
+        ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
+        throws Exception {
+      if (name.equals(name("cluster_id")) && error instanceof ConversionFailedException failed) {
+        throw invalid(
+            name.toString(),
+            String.valueOf(failed.getValue()),
+            "this property is a decimal number; for a hexadecimal id, as the tools print it, set "
+                + property("cluster.cluster_id")
+                + " instead");
+      }
+      return super.onFailure(name, target, context, error);
     }
 
     @Override
@@ -140,6 +182,11 @@ final class SettingProperties {
             unbound.getUnboundProperties().stream()
                 .filter(property -> !isInSection(property.getName()))
                 .collect(Collectors.toSet());
+        for (ConfigurationProperty property : new TreeSet<>(unknown)) {
+          if (property.getName().toString().startsWith(PREFIX)) {
+            throw unknown(property.getName());
+          }
+        }
         if (!unknown.isEmpty()) {
           throw new UnboundConfigurationPropertiesException(unknown);
         }

@@ -366,7 +366,7 @@ class SettingPropertiesTest {
   @CsvSource({
     "cluster.member-patern=a, Property dengine.embedded.cluster.member-patern with, no such",
     "cluster.member.pattern=a, Property dengine.embedded.cluster.member.pattern with, no such",
-    "clutser.zone=a, dengine.embedded.clutser.zone, unbound",
+    "clutser.zone=a, Property dengine.embedded.clutser.zone with, no such",
     "backup.retain=0, Property dengine.embedded.backup.retain with, from 1 to 10000",
     "backup.continuous=true, Property dengine.embedded.backup.continuous with, backup.directory",
     "priority=101, Property dengine.embedded.priority with, from 0 to 100",
