@@ -309,8 +309,12 @@ record DEngineProperties(
 
   static InvalidConfigurationPropertyValueException invalid(
       String property, Object value, RuntimeException cause) {
-    InvalidConfigurationPropertyValueException error =
-        invalid(property, value, String.valueOf(cause.getMessage()));
+    return invalid(property, value, String.valueOf(cause.getMessage()), cause);
+  }
+
+  static InvalidConfigurationPropertyValueException invalid(
+      String property, Object value, String reason, RuntimeException cause) {
+    InvalidConfigurationPropertyValueException error = invalid(property, value, reason);
     error.addSuppressed(cause); // Spring has already set the cause to null
     return error;
   }

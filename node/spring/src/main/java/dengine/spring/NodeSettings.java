@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.env.Environment;
@@ -47,6 +48,9 @@ final class NodeSettings {
   private static final String TLS = "security.tls.";
   private static final String ANY_PORT = "127.0.0.1:0";
   private static final String CONFIG_FILE = PREFIX + "config-file";
+
+  /// A regular expression for a value in a message: a quoted string, a number or a flag.
+  private static final String SHOWN_VALUE = "(\"([^\"\\\\]|\\\\.)*+\"|[\\w.]+)";
 
   /// The prefixes of the settings that a temporary node ignores, because they involve other
   /// members, ports or files.
@@ -175,11 +179,22 @@ final class NodeSettings {
     }
     for (Given one : given.values()) {
       if (source.origin().equals(new Origin.InProgram(one.property()))) {
-        return invalid(one.property(), one.written(), failure);
+        return invalid(one.property(), one.written(), reason(failure, source), failure);
       }
     }
     // The message names the environment variable.
     return failure;
+  }
+
+  /// The message without its leading `property: key = value: `, which the error already shows. The
+  /// key and the value stay if the value is derived from the property's.
+  private String reason(ConfigException failure, ConfigProblem.Source source) {
+    String repeated = "^" + Pattern.quote(source.origin() + ": ");
+    Given setting = given.get(source.key());
+    if (setting != null && setting.value().equals(setting.written())) {
+      repeated += "(" + Pattern.quote(source.key()) + " = " + SHOWN_VALUE + "[:;] )?";
+    }
+    return String.valueOf(failure.getMessage()).replaceFirst(repeated, "");
   }
 
   private void addDirectory(@Nullable Path directory, NodeVariables outside) {

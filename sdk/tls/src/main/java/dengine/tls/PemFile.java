@@ -60,7 +60,8 @@ record PemFile(Path file, List<Block> blocks) {
       }
       return bytes;
     } catch (NoSuchFileException e) {
-      throw new TlsFileException(file, "no such file", e);
+      String place = file.isAbsolute() ? "" : " at " + file.toAbsolutePath();
+      throw new TlsFileException(file, "no such file" + place, e);
     } catch (AccessDeniedException e) {
       throw new TlsFileException(file, "permission denied; check its owner and mode", e);
     } catch (IOException e) {

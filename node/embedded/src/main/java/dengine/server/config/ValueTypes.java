@@ -215,7 +215,9 @@ final class ValueTypes {
     Path path = parsePath(raw);
     if (!Files.isReadable(path) || Files.isDirectory(path)) {
       String hint = PathMistakes.inSpelling(path).map(mistake -> ": " + mistake).orElse("");
-      throw new InvalidValue(Files.exists(path) ? "not a readable file" : "no such file" + hint);
+      String place = path.isAbsolute() ? "" : " at " + path.toAbsolutePath();
+      throw new InvalidValue(
+          Files.exists(path) ? "not a readable file" : "no such file" + place + hint);
     }
     return path;
   }
