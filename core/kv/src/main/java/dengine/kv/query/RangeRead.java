@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Runs a range query at the current revision or a past one.
 public final class RangeRead {
 
-  /// Counting keys back to a window's start is not charged to the [ReadBudget], so it must be
-  // quick.
+  /// The [ReadBudget] does not cover counting back to a window's start, so that must be quick.
   private static final int MAX_FIRST_WINDOW = 2048;
 
   private final VersionHistory history;
