@@ -294,8 +294,20 @@ public final class IndexesWorkload implements SystemUnderTest.Workload {
       var unused = submit(cluster.someLeader(random), new Library.Repair());
       scheduler.runUntil(scheduler.now() + 250 * MILLI);
     }
+    lookUpInCommands();
     members().forEach(this::verifyStore);
     cluster.checker().verify();
+  }
+
+  /// An index that needs a repair is rarely ready under faults, so no command may have used it yet.
+  private void lookUpInCommands() {
+    SimulatedMachine leader = cluster.someLeader(random);
+    for (Index index : releases.getOrDefault(leader.id(), Release.FIRST).declared()) {
+      for (int i = 0; i < 3; i++) {
+        var unused =
+            succeeds(submit(leader, new Library.Change(random.nextLong(), List.of(index))));
+      }
+    }
   }
 
   /// What has yet to happen.
