@@ -25,11 +25,17 @@ record ReplicatedRules(StoreService service, RequestContext context) implements 
   /// A linearizable read.
   @Override
   public AccessRules read() {
-    return read(() -> service.store().rules());
+    return decode(readStored());
   }
 
-  private <T> T read(Supplier<T> lookup) {
+  private Optional<byte[]> readStored() {
+    Supplier<Optional<byte[]>> lookup =
+        () -> Optional.ofNullable(service.store().value(AccessRules.KEY));
     return service.reads().call(ReadPolicy.LINEARIZABLE, lookup, context.atLeast(0));
+  }
+
+  private AccessRules decode(Optional<byte[]> stored) {
+    return stored.map(service.store()::decodeRules).orElse(AccessRules.NONE);
   }
 
   @Override
@@ -58,9 +64,8 @@ record ReplicatedRules(StoreService service, RequestContext context) implements 
 
   /// Returns false if the rules changed between the read and the swap.
   private boolean tryChange(UnaryOperator<AccessRules> change) {
-    Optional<byte[]> stored =
-        read(() -> Optional.ofNullable(service.store().value(AccessRules.KEY)));
-    AccessRules before = stored.map(service.store()::decodeRules).orElse(AccessRules.NONE);
+    Optional<byte[]> stored = readStored();
+    AccessRules before = decode(stored);
     AccessRules after = change.apply(before);
     if (after.equals(before)) {
       return true;
