@@ -122,7 +122,9 @@ public enum DataToolsBug {
         @Override
         public void visit(
             byte[] from, byte[] to, boolean descending, BiPredicate<byte[], byte[]> visitor) {
-          if (bug != PURGE_LEAVES_RESULTS || kindOf(from) != Keys.KEY_EXPIRY) {
+          // A drop also passes over these rows, but its range ends after every kind.
+          boolean readsExpiries = kindOf(from) == Keys.KEY_EXPIRY && kindOf(to) != (byte) 0xff;
+          if (bug != PURGE_LEAVES_RESULTS || !readsExpiries) {
             stored.visit(
                 from,
                 to,
