@@ -208,9 +208,9 @@ final class UpgradeCommand implements Callable<Integer> {
       if (security == UpgradeSecurity.PLAINTEXT && cluster.awaitEnd(ON_ROCKSDB, PATIENCE) == 0) {
         throw new IllegalStateException("the exposed node has ended without an error");
       }
-      // A log line escapes its quotes.
+      // A log line has single quotes instead of double ones, which means the same in TOML.
       await("the upgraded node to say " + advice)
-          .until(() -> String.join("\n", log.lines()).replace("\\\"", "\"").contains(advice));
+          .until(() -> String.join("\n", log.lines()).replace('\'', '"').contains(advice));
       System.out.println("without the upgrade step, the first node says to write " + advice);
       if (security == UpgradeSecurity.TLS) {
         await("the upgraded node to be ready").until(port(ON_ROCKSDB)::isReady);
