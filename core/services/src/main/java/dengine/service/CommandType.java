@@ -46,13 +46,15 @@ public final class CommandType {
     if (ofThread != null || shown == null) {
       return ofThread;
     }
+    int number = shown.commands.incrementAndGet();
     // A command while the consumer is idle shows that others send this type too.
-    if (!shown.consumer.isRunning().getAsBoolean()
-        || shown.commands.incrementAndGet() > MAX_COMMANDS) {
+    if (!shown.consumer.isRunning().getAsBoolean() || number > MAX_COMMANDS) {
       need = null;
       return null;
     }
-    return shown.consumer;
+    // One command for each failure is exempt from the ceiling of presumed ones. So the consumer
+    // still drains a feed that has grown beyond it, and a producer gains next to nothing.
+    return number == 1 ? shown.consumer : shown.consumer.presumed();
   }
 
   /// Prepares the rejection of a command for [#noteFailure], and returns it.
@@ -66,8 +68,6 @@ public final class CommandType {
   /// Looks for a rejection among the causes of a consumer's failure, and among its suppressed
   /// exceptions, where a consumer of batches may collect the failures of its effects.
   static void noteFailure(ConsumerCall consumer, Throwable failure) {
-    var presumed =
-        new ConsumerCall(consumer.service(), consumer.name(), consumer.isRunning(), true);
     Deque<Throwable> pending = new ArrayDeque<>(List.of(failure));
     for (int seen = 0; seen < MAX_CAUSES && !pending.isEmpty(); seen++) {
       Throwable next = pending.remove();
@@ -76,7 +76,7 @@ public final class CommandType {
       }
       for (Throwable attached : next.getSuppressed()) {
         if (attached instanceof Mark mark && mark.type != null) {
-          mark.type.need = new Need(presumed, new AtomicInteger());
+          mark.type.need = new Need(consumer, new AtomicInteger());
         } else {
           pending.add(attached);
         }

@@ -24,6 +24,11 @@ public record ConsumerCall(
     return CURRENT.get();
   }
 
+  /// This consumer, as the presumed sender of a command.
+  ConsumerCall presumed() {
+    return new ConsumerCall(service, name, isRunning, true);
+  }
+
   /// Begins an attempt on this thread. It may well fail for another reason than the last one.
   void begin() {
     service.awaitedFeeds.remove(name);

@@ -77,6 +77,34 @@ final class AsynchronousConsumersTest {
   }
 
   @Test
+  void itGoesOnWhenItsOwnEventsTakeTheFeedFarBeyondItsLimit() {
+    try (var cluster = new TablesCluster(directory, 1)) {
+      cluster.customize((id, node) -> node.tuning(FullServiceTest.SMALL_FEED)).startAll(SHOP);
+      var shop = cluster.node(1).service(SHOP);
+      CompletableFuture<Integer> orders = new CompletableFuture<>();
+      AtomicInteger sent = new AtomicInteger();
+      shop.consume(
+          "mail",
+          event -> {
+            if (!orders.isDone()) {
+              orders
+                  .completeAsync(() -> 1 + orderUntilFull(shop), Thread.ofPlatform()::start)
+                  .join();
+            }
+            if (event.value().needsMail) {
+              CompletableFuture.runAsync(
+                      () -> shop.submit(new MarkSent(3000)), Thread.ofPlatform()::start)
+                  .join();
+              sent.incrementAndGet();
+            }
+          });
+      shop.submit(new Order());
+
+      await().atMost(PATIENCE).until(() -> sent.get() == orders.getNow(-1));
+    }
+  }
+
+  @Test
   void aConsumerOfBatchesThatCollectsItsFailuresDrainsAFullFeed() {
     try (var cluster = new TablesCluster(directory, 1)) {
       cluster.customize((id, node) -> node.tuning(FullServiceTest.SMALL_FEED)).startAll(SHOP);
