@@ -290,7 +290,9 @@ public final class BacklogWorkload implements SystemUnderTest.Workload {
 
   private void stamped(String key, ReplicatedService.Response response, Throwable failure) {
     if (failure instanceof InvalidRequestException) {
-      error = "an identical retry does not get its result: " + failure;
+      error = "an identical retry is invalid: " + failure;
+    } else if (failure == null && response.kind() == ReplicatedService.Kind.KEY_REUSED) {
+      error = "an identical retry does not get its result: " + response.text();
     } else if (failure == null && response.kind() == ReplicatedService.Kind.RESULT) {
       String earlier = stamps.put(key, response.text());
       cluster.coverage().hitIf(earlier != null, "idempotency key repeated");
