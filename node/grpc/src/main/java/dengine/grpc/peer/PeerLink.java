@@ -3,8 +3,10 @@ package dengine.grpc.peer;
 import dengine.engine.spi.Capacity;
 import dengine.engine.spi.Transport.Receiver;
 import dengine.raft.Message;
+import dengine.tls.TlsProblem;
 import io.grpc.Status;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -323,8 +325,11 @@ final class PeerLink implements Connection.Owner {
   static String reason(Status status) {
     String description = status.getDescription();
     Throwable cause = status.getCause();
-    return status.getCode()
-        + (description == null ? "" : " " + description)
-        + (cause == null ? "" : " (" + cause.getMessage() + ")");
+    String text = status.getCode() + (description == null ? "" : " " + description);
+    // Netty reports plaintext as a hex dump.
+    if (TlsProblem.of(description, cause).equals(Optional.of(TlsProblem.NO_TLS))) {
+      return text + " (the peer does not use TLS; compare security.tls.mode on both nodes)";
+    }
+    return cause == null ? text : text + " (" + cause.getMessage() + ")";
   }
 }

@@ -155,6 +155,19 @@ final class SecureTransportTest {
     }
   }
 
+  @Test
+  void plaintextPeerIsReportedInWords() throws Exception {
+    ManagedChannel channel = secure(listen(1, NodeTls.OFF), TlsFiles.trusting(file("ca.crt")));
+
+    assertThatExceptionOfType(StatusRuntimeException.class)
+        .isThrownBy(() -> ask(channel))
+        .satisfies(
+            e ->
+                assertThat(PeerLink.reason(e.getStatus()))
+                    .startsWith("UNAVAILABLE")
+                    .contains("the peer does not use TLS", "security.tls.mode"));
+  }
+
   /// A client that does not even speak HTTP/2 is cut off instead of read on.
   @Test
   void anyOtherPlaintextClosesTheConnection() throws Exception {
