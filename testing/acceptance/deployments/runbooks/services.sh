@@ -83,16 +83,17 @@ require_users() {
   logged dengine service verify site || fail "the repair has damaged the index"
 }
 
-# The backup has no user. While the bad release runs, Zoe changes her address before she loses it, and Di signs up. After
-# the rollback, Bob corrects his address, Ed leaves, Flo signs up, and Cy changes her age.
+# The backup has no user. While the bad release runs, Zoe changes her address before she loses it, Di signs up, and
+# Hal is deleted. After the rollback, Bob corrects his address, Ed leaves, Flo signs up, and Cy changes her age.
 undo-release() {
   local odd="-o'neil \$x" revision
   start-production backup.{directory=backups,continuous=true}
   await_backup backups 1
-  save "$odd:o@old:1" bob:bob@old:2 cy:cy@old:3 ed:ed@old:6 zoe:zoe@old:4
+  save "$odd:o@old:1" bob:bob@old:2 cy:cy@old:3 ed:ed@old:6 hal:hal@old:8 zoe:zoe@old:4
   RELEASED=$(date '+%F %T.%3N')
   save "$odd::1" bob::2 cy::3 di:di@new:5 ed::6 zoe:zoe@new:4
-  save zoe::40
+  save hal:hal@old:9 zoe::40
+  logged dengine service delete site users hal || fail "cannot delete a user"
   revision=$(dengine put release fixed -o json | jq .revision)
   await 120 "the archive to have the damage" logged archived backups 1 "$revision"
   export BACKUP RELEASED FIXED
@@ -102,13 +103,15 @@ undo-release() {
   await 120 "the archive to have the later work" logged archived backups 1 $((revision + 2))
   follow find-moment
   follow replay-moment
-  [ "$(jq -r .value.email moment.jsonl | xargs)" = "$(echo {o,bob,cy,ed,zoe}@old)" ] || fail "the replay missed the moment"
+  [ "$(jq -r .value.email moment.jsonl | xargs)" = "$(echo {o,bob,cy,ed,hal,zoe}@old)" ] || fail "the replay missed the moment"
   follow last-good
   follow plan-repair
   follow repair-rows
   [ "$(tail -n 1 /mnt/transcript.log | jq -r .key)" = cy ] || fail "the repair does not show the row that is still damaged"
   [ "$(grep -c 'the row does not' /mnt/transcript.log)" = 3 ] || fail "the repair does not report the three rows that changed later"
-  require_users "$odd:o@old:1" bob:bob@new:2 cy::30 di:di@new:5 flo:flo@new:7 zoe:zoe@new:40
+  follow find-deleted
+  logged dengine service import site deleted.jsonl --skip-existing || fail "cannot import the deleted rows"
+  require_users "$odd:o@old:1" bob:bob@new:2 cy::30 di:di@new:5 flo:flo@new:7 hal:hal@old:9 zoe:zoe@new:40
 }
 
 random_address() {
