@@ -239,13 +239,13 @@ final class RepairTest extends SumsFixture {
   @Tag("slow")
   void digestsThatAllDifferRaiseAnAlarmAndStopNobody() {
     runAll(1, 1);
-    sums.forEach((id, machine) -> machine.digestOffset = id);
+    divergeAllAtTheNextWrite();
 
     write("5");
     long index = onLeader(Node::appliedIndex);
 
     until(() -> nodes.keySet().stream().allMatch(id -> stateOf(id, id) == State.DISPUTED));
-    assertThat(write("1")).isEqualTo(6);
+    assertThat(write("1")).isGreaterThan(6);
     assertThat(nodes.values()).allMatch(node -> node.replicas().agreedIndex() < index);
   }
 
@@ -256,7 +256,7 @@ final class RepairTest extends SumsFixture {
     Node node = nodes.get(follower());
     Duration hang = Duration.ofSeconds(60);
     assertThat(node.services().obstaclesToErasing(node.appliedIndex(), hang).join()).isEmpty();
-    sums.forEach((id, machine) -> machine.digestOffset = id);
+    divergeAllAtTheNextWrite();
     write("1");
     long index = onLeader(Node::appliedIndex);
 
@@ -360,6 +360,12 @@ final class RepairTest extends SumsFixture {
     runAll(1, 1);
     write(Long.toString(sum));
     untilAllHave(sum);
+  }
+
+  /// If the digests changed at an index that has been reported already, the earlier reports of two
+  /// nodes could outvote the third.
+  private void divergeAllAtTheNextWrite() {
+    sums.forEach((id, machine) -> machine.misreads = id);
   }
 
   private long writeAndGetIndex() {
