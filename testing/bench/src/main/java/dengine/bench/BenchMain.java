@@ -22,6 +22,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -55,6 +57,8 @@ import picocli.CommandLine.ScopeType;
 public final class BenchMain {
 
   static final int EXIT_USAGE = 64;
+
+  private static final Logger ENGINE = Logger.getLogger("dengine");
 
   @Option(
       names = {"-h", "--help"},
@@ -128,6 +132,7 @@ public final class BenchMain {
 
   /// Runs one benchmark, or all. Exit code 64 for a wrong argument.
   public static void main(String[] arguments) {
+    ENGINE.setLevel(Level.SEVERE);
     CommandLine commandLine = new CommandLine(new BenchMain());
     List<Benchmark> all = List.of(Benchmark.values());
     add(commandLine, "all", "Every benchmark below.", all, arguments);

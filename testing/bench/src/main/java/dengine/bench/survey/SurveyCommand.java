@@ -13,8 +13,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -23,7 +21,6 @@ import picocli.CommandLine.Option;
 @Command(name = "survey", description = "Many features on one node, each vs a reference.")
 public final class SurveyCommand implements Callable<Integer> {
 
-  private static final Logger ENGINE = Logger.getLogger("dengine");
   private static final int MIN_ROWS = 2000;
 
   enum Work {
@@ -102,7 +99,6 @@ public final class SurveyCommand implements Callable<Integer> {
       System.err.println(mistake.get());
       return 64;
     }
-    ENGINE.setLevel(Level.SEVERE);
     Path directory = Files.createTempDirectory(dir, "dengine-bench-");
     // PostgreSQL may run as another user.
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx--x--x"));
