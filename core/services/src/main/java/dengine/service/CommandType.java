@@ -1,6 +1,7 @@
 package dengine.service;
 
 import dengine.api.RateLimitedException;
+import dengine.service.ConsumerCall.Basis;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -19,7 +20,7 @@ public final class CommandType {
 
   private static final int MAX_CAUSES = 32;
 
-  private record Need(ConsumerCall consumer, AtomicInteger commands) {}
+  private record Need(ConsumerCall consumer, int exempt, AtomicInteger commands) {}
 
   /// Is attached to a rejection, and identifies its type.
   private static final class Mark extends Exception {
@@ -52,9 +53,7 @@ public final class CommandType {
       need = null;
       return null;
     }
-    // One command for each failure is exempt from the ceiling of presumed ones. So the consumer
-    // still drains a feed that has grown beyond it, and a producer gains next to nothing.
-    return number == 1 ? shown.consumer : shown.consumer.presumed();
+    return shown.consumer.with(number <= shown.exempt ? Basis.EXEMPT : Basis.PRESUMED);
   }
 
   /// Prepares the rejection of a command for [#noteFailure], and returns it.
@@ -67,7 +66,13 @@ public final class CommandType {
 
   /// Looks for a rejection among the causes of a consumer's failure, and among its suppressed
   /// exceptions, where a consumer of batches may collect the failures of its effects.
-  static void noteFailure(ConsumerCall consumer, Throwable failure) {
+  ///
+  /// One command of that type is then exempt, and twice as many after each further failure of the
+  /// same event. So an event gets all the commands that it needs, and a producer gains few.
+  ///
+  /// @param earlierFailures how often the event has failed before
+  static void noteFailure(ConsumerCall consumer, Throwable failure, long earlierFailures) {
+    int exempt = (int) Math.min(MAX_COMMANDS, Math.pow(2, earlierFailures));
     Deque<Throwable> pending = new ArrayDeque<>(List.of(failure));
     for (int seen = 0; seen < MAX_CAUSES && !pending.isEmpty(); seen++) {
       Throwable next = pending.remove();
@@ -76,7 +81,7 @@ public final class CommandType {
       }
       for (Throwable attached : next.getSuppressed()) {
         if (attached instanceof Mark mark && mark.type != null) {
-          mark.type.need = new Need(consumer, new AtomicInteger());
+          mark.type.need = new Need(consumer, exempt, new AtomicInteger());
         } else {
           pending.add(attached);
         }

@@ -10,10 +10,19 @@ import org.jspecify.annotations.Nullable;
 
 /// A consumer that is processing an event. Its commands help to drain its service's feed, so a
 /// full feed must not hold them back for good; see [CommandType]. Thread-safe.
-///
-/// @param isPresumed whether a command comes from another thread, and so may be a producer's
 public record ConsumerCall(
-    ServiceMonitor service, String name, BooleanSupplier isRunning, boolean isPresumed) {
+    ServiceMonitor service, String name, BooleanSupplier isRunning, Basis basis) {
+  /// Why a command counts as the consumer's.
+  public enum Basis {
+    OWN_THREAD,
+
+    /// It comes from another thread, and so may be a producer's.
+    PRESUMED,
+
+    /// The same, but it is one of the first after a failure, which count at any size of the feed.
+    EXEMPT
+  }
+
   /// A presumed command counts as a consumer's until the feed has so many times its limit.
   public static final int PRESUMED_LIMITS = 4;
 
@@ -24,9 +33,13 @@ public record ConsumerCall(
     return CURRENT.get();
   }
 
-  /// This consumer, as the presumed sender of a command.
-  ConsumerCall presumed() {
-    return new ConsumerCall(service, name, isRunning, true);
+  /// Whether the command stops counting as the consumer's at [#PRESUMED_LIMITS].
+  public boolean isPresumed() {
+    return basis == Basis.PRESUMED;
+  }
+
+  ConsumerCall with(Basis other) {
+    return new ConsumerCall(service, name, isRunning, other);
   }
 
   /// Begins an attempt on this thread. It may well fail for another reason than the last one.

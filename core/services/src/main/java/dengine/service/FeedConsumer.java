@@ -100,7 +100,8 @@ final class FeedConsumer implements EventCursor.Receiver {
     this.action = action;
     this.recorder = recorder;
     this.wake = wake;
-    this.identity = new ConsumerCall(monitor, name, () -> running != null, false);
+    this.identity =
+        new ConsumerCall(monitor, name, () -> running != null, ConsumerCall.Basis.OWN_THREAD);
   }
 
   /// Does the work of a round of the [ServiceWorker], and returns the time of the next one.
@@ -274,8 +275,10 @@ final class FeedConsumer implements EventCursor.Receiver {
   @Override
   public boolean retries(Throwable failure) {
     monitor.consumerFailures.increment();
-    CommandType.noteFailure(identity, failure);
     Range events = attempted;
+    Trouble last = failing;
+    Trouble before = last != null && last.events.equals(events) ? last : null;
+    CommandType.noteFailure(identity, failure, before == null ? 0 : before.failures);
     isolate(events);
     if (events.isBatch()) {
       // No event is blamed, and there is no backoff, until one has failed alone.
@@ -287,10 +290,9 @@ final class FeedConsumer implements EventCursor.Receiver {
       return true;
     }
     lastFailedAlone = events.first;
-    Trouble before = failing;
     String cause = failure.getClass().getName();
     failing =
-        before != null && before.events.equals(events)
+        before != null
             ? new Trouble(events, before.since, before.failures + 1, cause)
             : new Trouble(events, System.nanoTime(), 1, cause);
     log(events, "the event is retried", failure);

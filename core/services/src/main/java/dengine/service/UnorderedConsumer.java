@@ -111,7 +111,10 @@ public final class UnorderedConsumer implements EventCursor.Receiver {
     this.monitor = monitor;
     this.identity =
         new ConsumerCall(
-            monitor, setup.name, () -> !firstAttempts.isEmpty() || !retries.isEmpty(), false);
+            monitor,
+            setup.name,
+            () -> !firstAttempts.isEmpty() || !retries.isEmpty(),
+            ConsumerCall.Basis.OWN_THREAD);
   }
 
   @Override

@@ -64,7 +64,7 @@ final class CommandSender {
     static final Source NONE = new Source(null, null, "");
 
     boolean isOnConsumersThread() {
-      return consumer != null && !consumer.isPresumed();
+      return consumer != null && consumer.basis() == ConsumerCall.Basis.OWN_THREAD;
     }
   }
 

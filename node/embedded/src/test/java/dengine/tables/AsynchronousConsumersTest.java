@@ -76,8 +76,9 @@ final class AsynchronousConsumersTest {
     }
   }
 
-  @Test
-  void itGoesOnWhenItsOwnEventsTakeTheFeedFarBeyondItsLimit() {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void itGoesOnWhenItsOwnEventsTakeTheFeedFarBeyondItsLimit(int commandsPerEvent) {
     try (var cluster = new TablesCluster(directory, 1)) {
       cluster.customize((id, node) -> node.tuning(FullServiceTest.SMALL_FEED)).startAll(SHOP);
       var shop = cluster.node(1).service(SHOP);
@@ -92,9 +93,11 @@ final class AsynchronousConsumersTest {
                   .join();
             }
             if (event.value().needsMail) {
-              CompletableFuture.runAsync(
-                      () -> shop.submit(new MarkSent(3000)), Thread.ofPlatform()::start)
-                  .join();
+              for (int i = 0; i < commandsPerEvent; i++) {
+                CompletableFuture.runAsync(
+                        () -> shop.submit(new MarkSent(3000)), Thread.ofPlatform()::start)
+                    .join();
+              }
               sent.incrementAndGet();
             }
           });
