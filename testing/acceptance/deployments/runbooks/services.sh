@@ -110,7 +110,7 @@ undo-release() {
   [ "$(tail -n 1 /mnt/transcript.log | jq -r .key)" = cy ] || fail "the repair does not show the row that is still damaged"
   [ "$(grep -c 'the row does not' /mnt/transcript.log)" = 3 ] || fail "the repair does not report the three rows that changed later"
   follow find-deleted
-  logged dengine service import site deleted.jsonl --skip-existing || fail "cannot import the deleted rows"
+  follow import-deleted
   require_users "$odd:o@old:1" bob:bob@new:2 cy::30 di:di@new:5 flo:flo@new:7 hal:hal@old:9 zoe:zoe@new:40
 }
 
