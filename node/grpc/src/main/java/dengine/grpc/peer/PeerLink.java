@@ -6,7 +6,6 @@ import dengine.raft.Message;
 import dengine.tls.TlsProblem;
 import io.grpc.Status;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -325,11 +324,18 @@ final class PeerLink implements Connection.Owner {
   static String reason(Status status) {
     String description = status.getDescription();
     Throwable cause = status.getCause();
-    String text = status.getCode() + (description == null ? "" : " " + description);
-    // Netty reports plaintext as a hex dump.
-    if (TlsProblem.of(description, cause).equals(Optional.of(TlsProblem.NO_TLS))) {
-      return text + " (the peer does not use TLS; compare security.tls.mode on both nodes)";
+    // Netty describes these two with a hex dump, and with its channel pipeline.
+    TlsProblem problem = TlsProblem.of(description, cause).orElse(null);
+    if (problem == TlsProblem.NO_TLS) {
+      return status.getCode()
+          + " the peer does not use TLS; compare security.tls.mode on both nodes";
     }
-    return cause == null ? text : text + " (" + cause.getMessage() + ")";
+    if (problem == TlsProblem.UNTRUSTED) {
+      return status.getCode()
+          + " this node does not trust the peer's CA; compare security.tls.authority on both nodes";
+    }
+    return status.getCode()
+        + (description == null ? "" : " " + description)
+        + (cause == null ? "" : " (" + cause.getMessage() + ")");
   }
 }

@@ -3,6 +3,7 @@ package dengine.grpc.peer;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import dengine.proto.client.ClientReadRequest;
@@ -157,15 +158,23 @@ final class SecureTransportTest {
 
   @Test
   void plaintextPeerIsReportedInWords() throws Exception {
-    ManagedChannel channel = secure(listen(1, NodeTls.OFF), TlsFiles.trusting(file("ca.crt")));
+    assertThat(whyUnreachable(listen(1, NodeTls.OFF), "ca.crt"))
+        .startsWith("UNAVAILABLE the peer does not use TLS");
+  }
 
-    assertThatExceptionOfType(StatusRuntimeException.class)
-        .isThrownBy(() -> ask(channel))
-        .satisfies(
-            e ->
-                assertThat(PeerLink.reason(e.getStatus()))
-                    .startsWith("UNAVAILABLE")
-                    .contains("the peer does not use TLS", "security.tls.mode"));
+  @Test
+  void peerFromAnotherCaIsReportedInWords() throws Exception {
+    CertificateAuthority.create("test", YEAR).own().write(file("other.crt"), file("other.key"));
+    GrpcTransport peer = listen(1, tls(TlsMode.REQUIRE, "one", NodeTls.PEER_NAME));
+
+    assertThat(whyUnreachable(peer, "other.crt"))
+        .startsWith("UNAVAILABLE this node does not trust the peer's CA");
+  }
+
+  private String whyUnreachable(GrpcTransport peer, String trusted) throws Exception {
+    ManagedChannel channel = secure(peer, TlsFiles.trusting(file(trusted)));
+    return PeerLink.reason(
+        catchThrowableOfType(StatusRuntimeException.class, () -> ask(channel)).getStatus());
   }
 
   /// A client that does not even speak HTTP/2 is cut off instead of read on.
