@@ -84,7 +84,7 @@ require_users() {
 }
 
 # The backup has no user. While the bad release runs, Zoe changes her address before she loses it, Di signs up, and
-# Hal is deleted. After the rollback, Bob corrects his address, Ed leaves, Flo signs up, and Cy changes her age.
+# Hal is damaged and then deleted. After the rollback, Bob corrects his address, Ed leaves, Flo signs up, and Cy changes her age.
 undo-release() {
   local odd="-o'neil \$x" revision
   start-production backup.{directory=backups,continuous=true}
@@ -93,6 +93,7 @@ undo-release() {
   RELEASED=$(date '+%F %T.%3N')
   save "$odd::1" bob::2 cy::3 di:di@new:5 ed::6 zoe:zoe@new:4
   save hal:hal@old:9 zoe::40
+  save hal::9
   logged dengine service delete site users hal || fail "cannot delete a user"
   revision=$(dengine put release fixed -o json | jq .revision)
   await 120 "the archive to have the damage" logged archived backups 1 "$revision"
@@ -101,6 +102,7 @@ undo-release() {
   save bob:bob@new:2 cy::30 flo:flo@new:7
   logged dengine service delete site users ed || fail "cannot delete a user"
   await 120 "the archive to have the later work" logged archived backups 1 $((revision + 2))
+  echo "left by an earlier attempt" | tee moment.snap >released.snap
   follow find-moment
   follow replay-moment
   [ "$(jq -r .value.email moment.jsonl | xargs)" = "$(echo {o,bob,cy,ed,hal,zoe}@old)" ] || fail "the replay missed the moment"
