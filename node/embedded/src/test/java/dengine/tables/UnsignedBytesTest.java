@@ -43,14 +43,14 @@ final class UnsignedBytesTest {
 
   @Test
   void aRemoteCallerMaySendOneButANodeWithAWiderTypeMayNot(@TempDir Path directory) {
-    try (var cluster = new TablesCluster(directory, 2).startAll(NARROW)) {
+    try (var cluster = new TablesCluster(directory, 3).startAll(NARROW)) {
       var client = cluster.connect(cluster.builder(Void.class));
 
       assertThat(client.submit(new Wide.Dim(200))).isEqualTo(200);
       assertThat(client.query(new Wide.Preview(255))).isEqualTo(255);
 
-      var wide = cluster.start(2, WIDE).service(WIDE);
       cluster.elect(1);
+      var wide = cluster.start(2, WIDE).service(WIDE);
       assertThatThrownBy(() -> wide.submit(new Wide.Dim(200)))
           .isInstanceOf(InvalidRequestException.class)
           .hasMessageContaining("does not fit");
