@@ -72,7 +72,7 @@ public final class CommandType {
   ///
   /// @param earlierFailures how often the event has failed before
   static void noteFailure(ConsumerCall consumer, Throwable failure, long earlierFailures) {
-    int exempt = (int) Math.min(MAX_COMMANDS, Math.pow(2, earlierFailures));
+    int exempt = Math.min(MAX_COMMANDS, 1 << Math.min(earlierFailures, 30));
     Deque<Throwable> pending = new ArrayDeque<>(List.of(failure));
     for (int seen = 0; seen < MAX_CAUSES && !pending.isEmpty(); seen++) {
       Throwable next = pending.remove();
