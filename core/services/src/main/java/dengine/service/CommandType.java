@@ -68,7 +68,7 @@ public final class CommandType {
   /// exceptions, where a consumer of batches may collect the failures of its effects.
   ///
   /// One command of that type is then exempt, and twice as many after each further failure of the
-  /// same event. So an event gets all the commands that it needs, and a producer gains few.
+  /// same event, up to [#MAX_COMMANDS]. So an event can send several, and a producer gains few.
   ///
   /// @param earlierFailures how often the event has failed before
   static void noteFailure(ConsumerCall consumer, Throwable failure, long earlierFailures) {
