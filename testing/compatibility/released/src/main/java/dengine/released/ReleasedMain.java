@@ -112,6 +112,7 @@ public final class ReleasedMain {
           Surface.ofThisBuild(workspace).record();
           workspace.killServers();
           Launcher git = Launcher.program("git", "rev-parse", "HEAD").directory(Release.MODULE);
+          Files.createDirectories(release.data());
           Files.write(release.data().resolve("commit"), git.run().requireSuccess().lines());
           Archives.record(release.data(), workspace.path("archives"));
           return List.of();
