@@ -6,7 +6,7 @@
 
   <groupId>io.dengine</groupId>
   <artifactId>dengine-parent</artifactId>
-  <version>0.8.0-SNAPSHOT</version>
+  <version>0.9.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>d-engine</name>

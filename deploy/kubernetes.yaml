@@ -96,7 +96,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: dengine }
       containers:
         - name: dengine
-          image: registry.example/dengine:0.8.0
+          image: registry.example/dengine:0.9.0
           env:
             - name: NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }

@@ -7,7 +7,7 @@
 
   <groupId>io.dengine</groupId>
   <artifactId>dengine-bom</artifactId>
-  <version>0.8.0-SNAPSHOT</version>
+  <version>0.9.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>dengine-bom</name>
   <description>The versions of all d-engine artifacts for applications, to import.</description>

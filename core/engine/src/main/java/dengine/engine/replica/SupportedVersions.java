@@ -12,7 +12,7 @@ import java.util.List;
 public final class SupportedVersions {
 
   /// The name of this release. A test compares it with the version of the build.
-  public static final String RELEASE = "0.8.0-SNAPSHOT";
+  public static final String RELEASE = "0.9.0-SNAPSHOT";
 
   /// How the limit begins that a node names when it rejects a command for the cluster's version.
   public static final String LIMIT = "cluster version";
