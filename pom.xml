@@ -517,6 +517,8 @@
             <useModulePath>false</useModulePath>
             <argLine>@{test.coverage} ${test.tuning} ${test.pages} ${test.jvm.args}</argLine>
             <forkCount>${test.forks}</forkCount>
+            <!-- In a build pod, the tests' servers would otherwise need `dengine init`. -->
+            <excludedEnvironmentVariables>KUBERNETES_SERVICE_HOST</excludedEnvironmentVariables>
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <!-- Modules are built in parallel. What a test prints is in target/surefire-reports/CLASS-output.txt. -->

@@ -22,9 +22,11 @@ import picocli.CommandLine.Mixin;
     name = "init",
     description = {
       "Permit a single node to create a new cluster at its next start.",
-      "A single node that other machines can reach needs this once, because it cannot tell its"
-          + " first start from one without its volume. Run it by hand, as the node's user, with the"
-          + " node's --dir or --config. In a start script, it would protect nothing."
+      "A single node needs this once if other machines can reach it or if it runs on Kubernetes,"
+          + " because it cannot tell its first start from one without its volume or its settings."
+          + " It also confirms a cluster that a node has created on loopback.",
+      "Run it by hand, as the node's user, with the node's --dir or --config. In a start script,"
+          + " it would protect nothing."
     })
 final class InitCommand extends CliCommand implements Callable<Integer> {
 
@@ -39,6 +41,13 @@ final class InitCommand extends CliCommand implements Callable<Integer> {
             reason -> {
               throw CommandException.usage("cannot initialize " + directory + ": " + reason);
             });
+    if (DirectoryMarker.UNCONFIRMED.isIn(directory)) {
+      DirectoryMarker.UNCONFIRMED.removeFrom(directory);
+      context.report("the cluster in " + directory + " may now serve other machines");
+      if (FileStorageEngine.owner(directory, StorageOptions.DEFAULT).isPresent()) {
+        return ExitCode.OK;
+      }
+    }
     rejectData(directory);
     rejectBackups(config);
     DirectoryMarker.NEW_CLUSTER.addTo(directory);

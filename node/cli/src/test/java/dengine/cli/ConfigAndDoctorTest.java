@@ -61,6 +61,17 @@ final class ConfigAndDoctorTest {
   }
 
   @Test
+  void initConfirmsAClusterThatWasCreatedOnLoopback() {
+    EmbeddedEngine.start(directory).close();
+    assertThat(directory.resolve("UNCONFIRMED")).exists();
+
+    assertThat(shell.run("init", "--dir", directory.toString())).as(shell.err).isZero();
+
+    assertThat(directory.resolve("UNCONFIRMED")).doesNotExist();
+    assertThat(directory.resolve("NEW_CLUSTER")).doesNotExist();
+  }
+
+  @Test
   void initRefusesANodeThatHasBackups() throws IOException {
     Files.createFile(directory.resolve("dengine-20260101T000000Z-node1-0123.snap"));
     String data = "--dir=" + directory.resolve("data");

@@ -111,6 +111,7 @@ final class ClusterJoin {
     // An identity is not enough, because a join that has failed leaves one behind.
     if (seeds.isEmpty() && located.join() == null && !OrdinalStart.hasData(storage)) {
       guard.checkOnlyVoter();
+      guard.beforeBootstrap();
       joinOnly = guard.reasonToJoinOnly().orElse(null);
       if (joinOnly != null) {
         seeds =

@@ -1,5 +1,7 @@
 package dengine.embedded;
 
+import dengine.server.config.Origin;
+import java.util.Set;
 import dengine.api.log.SafeLogger;
 import dengine.backup.ScheduledBackups;
 import dengine.server.config.ConfigException;
@@ -23,47 +25,91 @@ import java.util.Optional;
 final class NewClusterGuard {
   private static final System.Logger LOG = SafeLogger.of(EmbeddedNode.class.getName());
   private static final String DIRECTORY = "cluster.db_root_dir";
+  private static final Set<String> OF_PATTERN =
+      Set.of("cluster.initial_size", "cluster.first_ordinal");
 
   private final EngineConfig config;
   private final ServerConfig settings;
   private final Path directory;
   private final boolean usesDirectory;
-  private final List<String> addresses;
+  private final Optional<String> exposed;
 
   /// @param usesDirectory false if the application provides the storage
-  /// @param addresses those at which the node serves its data, or tells others to find it
+  /// @param exposed an address at which other machines can reach the node
   NewClusterGuard(
-      EngineConfig config, ServerConfig settings, boolean usesDirectory, List<String> addresses) {
+      EngineConfig config, ServerConfig settings, boolean usesDirectory, Optional<String> exposed) {
     this.config = config;
     this.settings = settings;
     this.directory = config.dataDir().toAbsolutePath().normalize();
     this.usesDirectory = usesDirectory;
-    this.addresses = addresses;
+    this.exposed = exposed;
   }
 
   /// Checks a node that has no data, and is not configured to join.
   ///
   /// @throws ConfigException if the node is the only voter, and must not create a cluster
   void checkOnlyVoter() {
-    if (!config.membership().voters().equals(List.of(config.nodeId()))) {
+    if (!isOnlyVoter() || DirectoryMarker.TEMPORARY.isIn(directory)) {
       return;
     }
-    Optional<String> earlierData = signOfEarlierData();
-    if (earlierData.isPresent()) {
-      throw refusal(earlierData.get());
+    Optional<String> why =
+        signOfEarlierData().or(this::signOfMissingPeers).or(this::missingPermission);
+    if (why.isPresent()) {
+      throw refusal(why.get());
     }
-    if (usesDirectory && !DirectoryMarker.NEW_CLUSTER.isIn(directory)) {
-      Optional<String> exposed =
-          addresses.stream().filter(at -> !Exposure.isLoopback(at)).findFirst();
-      if (exposed.isPresent()) {
-        throw refusal(
-            ("%s has no data, and other machines can reach the node at %s. If it should have data,"
-                    + " mount its volume or correct cluster.db_root_dir. If it belongs to an"
-                    + " existing cluster, set cluster.join. To create a new cluster, run 'dengine"
-                    + " init --dir %1$s' once, or create the empty file %s")
-                .formatted(directory, exposed.get(), DirectoryMarker.NEW_CLUSTER.in(directory)));
+  }
+
+  /// Called before a node that has passed [#checkOnlyVoter] creates its cluster. The application
+  /// may open an etcd port later, when the directory no longer looks new.
+  void beforeBootstrap() {
+    if (usesDirectory && isOnlyVoter() && !isPermitted()) {
+      try {
+        DirectoryMarker.UNCONFIRMED.addTo(directory);
+      } catch (IOException e) {
+        throw new UncheckedIOException("cannot write to " + directory, e);
       }
     }
+  }
+
+  private boolean isOnlyVoter() {
+    return config.membership().voters().equals(List.of(config.nodeId()));
+  }
+
+  private boolean isPermitted() {
+    return DirectoryMarker.NEW_CLUSTER.isIn(directory) || DirectoryMarker.TEMPORARY.isIn(directory);
+  }
+
+  private Optional<String> signOfMissingPeers() {
+    return settings.effective().stream()
+        .filter(it -> OF_PATTERN.contains(it.key()) && !(it.origin() instanceof Origin.BuiltIn))
+        .filter(unused -> settings.memberPattern().isEmpty())
+        .findFirst()
+        .map(
+            it ->
+                ("%s is set (%s), but cluster.member_pattern is not, so the node has no peers. Set"
+                        + " cluster.member_pattern, as in \"app-{ordinal}.app:9081\". For a single"
+                        + " node, remove %1$s")
+                    .formatted(it.key(), it.origin()));
+  }
+
+  private Optional<String> missingPermission() {
+    if (!usesDirectory || isPermitted()) {
+      return Optional.empty();
+    }
+    return exposed
+        .map(address -> "other machines can reach the node at " + address)
+        .or(
+            () ->
+                Optional.of("the node runs on Kubernetes without peers")
+                    .filter(unused -> settings.isDeployedInPod()))
+        .map(
+            why ->
+                ("%s has no data, and %s. If it should have data, mount its volume or correct"
+                        + " cluster.db_root_dir. If it should have peers, set"
+                        + " cluster.member_pattern, cluster.initial_cluster or cluster.join. To"
+                        + " create a cluster of one node, run 'dengine init --dir %1$s' once, or"
+                        + " create the empty file %s")
+                    .formatted(directory, why, DirectoryMarker.NEW_CLUSTER.in(directory)));
   }
 
   /// Why one of several initial members, which has no data, may only join. It is not rejected,
@@ -86,7 +132,8 @@ final class NewClusterGuard {
   void started() {
     if (usesDirectory && DirectoryMarker.NEW_CLUSTER.isIn(directory)) {
       try {
-        Files.delete(DirectoryMarker.NEW_CLUSTER.in(directory));
+        DirectoryMarker.UNCONFIRMED.removeFrom(directory);
+        DirectoryMarker.NEW_CLUSTER.removeFrom(directory);
       } catch (IOException e) {
         throw new UncheckedIOException(
             "cannot delete " + DirectoryMarker.NEW_CLUSTER.in(directory), e);

@@ -1,5 +1,7 @@
 package dengine.embedded;
 
+import dengine.server.config.check.DirectoryMarker;
+import dengine.server.config.exposure.CompilerBug;
 import dengine.api.EngineStoppedException;
 import dengine.api.log.SafeLogger;
 import dengine.backup.DataDirectory;
@@ -167,6 +169,14 @@ final class NodeSetup {
     }
   }
 
+  private void checkJvm(Optional<String> exposed) {
+    exposed.ifPresent(CompilerBug::checkReachableAt);
+    if (settings.backupDirectory().isPresent()
+        && !DirectoryMarker.TEMPORARY.isIn(config.dataDir())) {
+      CompilerBug.check("this node takes backups");
+    }
+  }
+
   private static void logDefault(String detail) {
     LOG.log(
         System.Logger.Level.INFO,
@@ -180,21 +190,12 @@ final class NodeSetup {
     warnings.add(warning);
   }
 
-  /// Released programs may share their settings with a server, because their node ignored the HTTP
-  /// address, so they must still start. They have neither a service nor a member pattern.
-  private void handleHttpFailure(UncheckedIOException failure) {
-    if (server != null || runsService || settings.memberPattern().isPresent()) {
-      throw failure;
-    }
-    warn("the node runs without probes, metrics and console: " + failure.getMessage());
-  }
-
   private boolean opensPort() {
     return transport == null && !config.self().address().isEmpty();
   }
 
-  /// The addresses at which the node serves its data, or tells others to find it.
-  private List<String> dataAddresses() {
+  /// An address beyond loopback at which the node serves its data, or tells others to find it.
+  private Optional<String> exposedAddress() {
     List<String> addresses = new ArrayList<>();
     if (opensPort()) {
       addresses.addAll(List.of(listenAddress, config.self().address()));
@@ -205,7 +206,7 @@ final class NodeSetup {
         settings.httpAddress().ifPresent(http -> addresses.add(http.toString()));
       }
     }
-    return addresses;
+    return addresses.stream().filter(at -> !Exposure.isLoopback(at)).findFirst();
   }
 
   /// A server's exit code reports a busy port first, and its clients learn that it is starting. The
@@ -232,8 +233,10 @@ final class NodeSetup {
     EngineShutdown shutdown = null;
     try {
       String machine = prepare(kind);
-      operations.open(runsService, this::handleHttpFailure);
-      var guard = new NewClusterGuard(config, settings, storage == null, dataAddresses());
+      Optional<String> exposed = exposedAddress();
+      checkJvm(exposed);
+      operations.open(runsService);
+      var guard = new NewClusterGuard(config, settings, storage == null, exposed);
       var cluster = new ClusterJoin(config, machine, storage, storageOptions, settings);
       cluster.checkNewDisk(guard);
       port = opensPortFirst() ? openPort(machine, operations) : null;

@@ -127,9 +127,8 @@ public final class Operations {
   /// Opens the audit file and the HTTP ports. The probes report that the node is starting, which
   /// may take long if it joins a cluster.
   ///
-  /// @param onPortFailure called if a port cannot be opened; unless it throws, there is no port
-  /// @throws UncheckedIOException if the audit file cannot be opened
-  public void open(boolean runsService, Consumer<UncheckedIOException> onPortFailure) {
+  /// @throws UncheckedIOException if the audit file or a port cannot be opened
+  public void open(boolean runsService) {
     settings.auditFile().ifPresent(file -> afterNode.push(AuditFile.open(file)));
     Optional<HostPort> api = settings.serviceApiAddress().filter(unused -> runsService);
     if (settings.httpAddress().isEmpty() && api.isEmpty()) {
@@ -137,12 +136,8 @@ public final class Operations {
     }
     NodeCertificates certificates = security().certificates().orElse(null);
     afterNode.push(ports);
-    try {
-      settings.httpAddress().ifPresent(at -> ports.openMonitoring(at, certificates, isServer));
-      api.ifPresent(at -> ports.openApi(at, certificates));
-    } catch (UncheckedIOException failure) {
-      onPortFailure.accept(failure);
-    }
+    settings.httpAddress().ifPresent(at -> ports.openMonitoring(at, certificates, isServer));
+    api.ifPresent(at -> ports.openApi(at, certificates));
   }
 
   /// The certificates, which all ports share. They are loaded on first use.

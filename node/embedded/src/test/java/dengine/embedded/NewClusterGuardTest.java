@@ -1,5 +1,7 @@
 package dengine.embedded;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -75,6 +77,47 @@ final class NewClusterGuardTest {
     var settings = node(1, "data").set("monitoring.http_address", "0.0.0.0:" + TestPorts.port());
 
     assertThat(ready(settings).isLeader()).isTrue();
+  }
+
+  @Test
+  void aPodThatHasLostItsSettingsCreatesNoCluster() throws IOException {
+    var pod = Map.of("KUBERNETES_SERVICE_HOST", "127.0.0.1");
+    assertThatThrownBy(() -> start(node(1, "data").environment(pod)))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContainingAll("on Kubernetes", "dengine init --dir " + root.resolve("data"));
+
+    DirectoryMarker.NEW_CLUSTER.addTo(root.resolve("data"));
+    DirectoryMarker.TEMPORARY.addTo(root.resolve("temporary"));
+    ready(node(1, "older")).close();
+
+    for (String directory : List.of("data", "data", "temporary", "older")) {
+      ready(node(1, directory).environment(pod)).close();
+    }
+    start(member(1, "one-of-three").environment(pod));
+  }
+
+  @Test
+  void aNodeWithPartOfAMemberPatternCreatesNoClusterEvenAfterInit() throws IOException {
+    DirectoryMarker.NEW_CLUSTER.addTo(root.resolve("data"));
+    for (String key : List.of("cluster.initial_size", "cluster.first_ordinal")) {
+      assertThatThrownBy(() -> start(node(1, "data").set(key, "3")))
+          .isInstanceOf(ConfigException.class)
+          .hasMessageContainingAll(key + " is set", "Set cluster.member_pattern");
+    }
+
+    ready(node(1, "data")).close();
+    assertThat(ready(node(1, "data").set("cluster.initial_size", "3")).isLeader()).isTrue();
+  }
+
+  @Test
+  void aNodeDoesNotStartWhileAnotherProcessHasThePortOfItsProbes() throws IOException {
+    try (var other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String taken = "127.0.0.1:" + other.getLocalPort();
+
+      assertThatThrownBy(() -> start(node(1, "data").set("monitoring.http_address", taken)))
+          .hasMessageContainingAll("monitoring.http_address", taken);
+    }
+    assertThat(root.resolve("data")).doesNotExist();
   }
 
   @Test

@@ -108,11 +108,7 @@ final class ServiceApiPortTest {
   void aStartingNodeIsUnavailableAndKeepsBrowsersTrying() throws IOException {
     ServerConfig both = config().set("monitoring.service_api", "true").build();
     var starting = new Operations(both, both.tls(), MemoryBudget.wholeHeap(), false);
-    starting.open(
-        true,
-        failure -> {
-          throw failure;
-        });
+    starting.open(true);
     try {
       for (String port : List.of(api, monitoring)) {
         assertThat(call(port, publish(1)).response())

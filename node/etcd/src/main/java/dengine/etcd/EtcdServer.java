@@ -44,10 +44,16 @@ public final class EtcdServer implements AutoCloseable {
   ///
   /// @param address `host:port`; port 0 picks a free port
   /// @throws ConfigException if the address is not on loopback, and the engine neither has a
-  ///     certificate nor allows plaintext
+  ///     certificate nor allows plaintext, runs on a JVM that miscompiles, or is a single node
+  ///     that has created its cluster without `dengine init`
   /// @throws UncheckedIOException if the address cannot be bound
   public static EtcdServer start(EmbeddedEngine engine, String address) {
-    Exposure.checkPort(engine.config().tls(), "the etcd port", address);
+    Exposure.checkLatePort(
+        engine.config().tls(),
+        "the etcd port",
+        address,
+        engine.config().dataDir().toAbsolutePath().normalize(),
+        engine.node().membership().membership().members().size() == 1);
     try {
       TransportOptions options =
           TransportOptions.of(

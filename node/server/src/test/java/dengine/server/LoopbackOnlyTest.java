@@ -96,6 +96,24 @@ final class LoopbackOnlyTest {
   }
 
   @Test
+  void aClusterThatWasCreatedWithoutInitServesEtcdOnlyOnLoopbackEvenAfterARestart()
+      throws IOException {
+    ServerConfig plaintext = settings().set("security.tls.mode", "off").build();
+    for (int start = 0; start < 2; start++) {
+      try (var engine = EmbeddedEngine.builder(plaintext).start()) {
+        EtcdServer.start(engine, "127.0.0.1:0").close();
+        assertThatThrownBy(() -> EtcdServer.start(engine, ANYWHERE))
+            .isInstanceOf(ConfigException.class)
+            .hasMessageContaining("dengine init --dir " + directory);
+      }
+    }
+
+    DirectoryMarker.UNCONFIRMED.removeFrom(directory);
+
+    EmbeddedEngine.builder(plaintext).serve(EtcdServer.at(ANYWHERE)).start().close();
+  }
+
+  @Test
   void theMonitoringPortAsksOnlyLocalClientsForAPassword() throws UnknownHostException {
     InetAddress remote = InetAddress.getByName("192.0.2.1");
 

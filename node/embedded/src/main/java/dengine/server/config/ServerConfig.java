@@ -46,6 +46,8 @@ import org.jspecify.annotations.Nullable;
 /// @param auditFile where the node writes the audit log
 /// @param keepsHistory whether the node records history from startup
 /// @param history the history retention limits
+/// @param isDeployedInPod whether the settings were read from a file or from variables, on
+///     Kubernetes
 @SuppressWarnings("InvalidBlockTag")
 public record ServerConfig(
     int nodeId,
@@ -71,7 +73,8 @@ public record ServerConfig(
     Optional<Path> administratorFile,
     Optional<Path> auditFile,
     boolean keepsHistory,
-    VersionHistory.Bounds history) {
+    VersionHistory.Bounds history,
+    boolean isDeployedInPod) {
 
   /// Makes unmodifiable copies of the lists.
   ///

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServerConfigBuilder {
 
   private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::");
+  private static final String POD_VARIABLE = "KUBERNETES_SERVICE_HOST";
   private static final long BYTES_PER_MEGABIT = 125_000;
   private static final String NO_DIRECTORY =
       "cluster.db_root_dir is not set, so the node's configuration may be missing. Set"
@@ -36,7 +37,8 @@ public final class ServerConfigBuilder {
   private Map<String, RawValue> environment = new HashMap<>();
   private final Map<String, RawValue> program = new HashMap<>();
   private List<String> fileWarnings = List.of();
-  private String hostName = "";
+  private boolean readsFile;
+  private @Nullable Map<String, String> variables;
   private boolean storesKeys = true;
   private boolean needsDirectory;
 
@@ -46,6 +48,7 @@ public final class ServerConfigBuilder {
   public ServerConfigBuilder file(Path path) {
     List<String> inFile = new ArrayList<>();
     file = ConfigFile.read(path, inFile);
+    readsFile = true;
     inFile.forEach(message -> problems.add(ConfigProblem.withoutSource(message)));
     boolean empty = file.isEmpty() && inFile.isEmpty();
     fileWarnings = empty ? List.of(path + ": the configuration file is empty") : List.of();
@@ -80,7 +83,7 @@ public final class ServerConfigBuilder {
   /// `HOSTNAME`, that is the host name for `cluster.member_pattern`.
   public ServerConfigBuilder environment(Map<String, String> variables) {
     environment = Environment.read(variables, problems);
-    hostName = variables.getOrDefault("HOSTNAME", "");
+    this.variables = Map.copyOf(variables);
     return this;
   }
 
@@ -124,6 +127,7 @@ public final class ServerConfigBuilder {
       problems.add(ConfigProblem.withoutSource(NO_DIRECTORY));
     }
     ResolvedSettings values = new ResolvedSettings(given, problems);
+    String hostName = variables == null ? "" : variables.getOrDefault("HOSTNAME", "");
     OrdinalSettings.derive(values, hostName.isBlank() ? null : hostName.strip());
     List<ClusterMember> members = members(values);
     checkCombinations(values, members);
@@ -155,12 +159,25 @@ public final class ServerConfigBuilder {
         values.optional(Settings.ADMINISTRATOR_FILE),
         values.optional(Settings.AUDIT_FILE),
         values.get(Settings.HISTORY),
-        values.get(Settings.HISTORY_RETENTION) == Settings.Retention.MANUAL
-            ? VersionHistory.Bounds.MANUAL
-            : new VersionHistory.Bounds(
-                values.get(Settings.HISTORY_VERSIONS),
-                values.get(Settings.HISTORY_BYTES),
-                values.get(Settings.HISTORY_AGE).toMillis()));
+        history(values),
+        isDeployedInPod());
+  }
+
+  /// Build jobs run in pods too. Their nodes are configured in code, which no manifest can get
+  /// wrong.
+  private boolean isDeployedInPod() {
+    return variables != null
+        ? variables.containsKey(POD_VARIABLE)
+        : readsFile && System.getenv(POD_VARIABLE) != null;
+  }
+
+  private static VersionHistory.Bounds history(ResolvedSettings values) {
+    return values.get(Settings.HISTORY_RETENTION) == Settings.Retention.MANUAL
+        ? VersionHistory.Bounds.MANUAL
+        : new VersionHistory.Bounds(
+            values.get(Settings.HISTORY_VERSIONS),
+            values.get(Settings.HISTORY_BYTES),
+            values.get(Settings.HISTORY_AGE).toMillis());
   }
 
   /// The strongest value of each key.

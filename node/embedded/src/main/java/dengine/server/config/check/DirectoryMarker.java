@@ -11,6 +11,10 @@ public enum DirectoryMarker {
   /// A single node may create a cluster here. The node deletes the file once it has data.
   NEW_CLUSTER,
 
+  /// A single node has created its cluster here without [#NEW_CLUSTER], because no other machine
+  /// could reach it. The directory may stand in for a volume that was not mounted.
+  UNCONFIRMED,
+
   /// The data is disposable, as in `dengine dev` or a restore drill, so the rules that protect it
   /// through its backups do not apply.
   TEMPORARY;
@@ -29,5 +33,12 @@ public enum DirectoryMarker {
     PortableFiles.createDirectory(directory);
     Files.write(in(directory), new byte[0]);
     PortableFiles.syncDirectory(directory);
+  }
+
+  /// Deletes the marker, if it is there.
+  public void removeFrom(Path directory) throws IOException {
+    if (Files.deleteIfExists(in(directory))) {
+      PortableFiles.syncDirectory(directory);
+    }
   }
 }

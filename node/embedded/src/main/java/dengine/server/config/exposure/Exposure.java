@@ -1,5 +1,7 @@
 package dengine.server.config.exposure;
 
+import dengine.server.config.check.DirectoryMarker;
+import java.nio.file.Path;
 import dengine.net.Address;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ConfigProblem;
@@ -53,6 +55,29 @@ public final class Exposure {
               .formatted(name, address, REMEDY);
       throw ConfigException.of(
           List.of(ConfigProblem.of(new Origin.BuiltIn(), "security.tls.mode", message)));
+    }
+  }
+
+  /// Checks a port that the application opens while its node is already running.
+  ///
+  /// @param directory the node's data directory
+  /// @param isAlone whether the node is its cluster's only member
+  /// @throws ConfigException if other machines must not reach the node
+  public static void checkLatePort(
+      NodeTls tls, String name, String address, Path directory, boolean isAlone) {
+    checkPort(tls, name, address);
+    if (isLoopback(address)) {
+      return;
+    }
+    CompilerBug.checkReachableAt(address);
+    if (isAlone && DirectoryMarker.UNCONFIRMED.isIn(directory)) {
+      throw new ConfigException(
+          List.of(
+              ("%s at %s is not on loopback, and the cluster in %s was created without 'dengine"
+                      + " init'. If the node should have other data, mount its volume or correct"
+                      + " its data directory. If this is the right cluster, run 'dengine init --dir"
+                      + " %3$s' once, or delete the file %s")
+                  .formatted(name, address, directory, DirectoryMarker.UNCONFIRMED.in(directory))));
     }
   }
 

@@ -1,4 +1,5 @@
-/// Keeps a node that has no certificate on loopback.
+/// What a node needs before other machines may reach it: a certificate, a JVM that compiles
+/// correctly, and the permission to create its cluster.
 @ApiStatus.Internal
 @NullMarked
 package dengine.server.config.exposure;
