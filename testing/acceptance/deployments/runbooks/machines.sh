@@ -43,7 +43,7 @@ rsync() {
 failures=0
 dengine() {
   case "$*" in
-    'cert '* | 'doctor '* | 'snapshot verify '* | 'snapshot replay '* | 'snapshot cluster-id' | *--timeout*) ;;
+    'cert '* | 'doctor '* | 'snapshot verify '* | 'snapshot replay '* | *--timeout*) ;;
     *) set -- "$@" --timeout 90s ;;
   esac
   /mnt/admin/bin/dengine "$@" && failures=0 && return

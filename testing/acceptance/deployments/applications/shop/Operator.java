@@ -132,23 +132,11 @@ record Operator(Nodes nodes, Customers customers, String store) {
     nodes.ids().forEach(id -> nodes.stop(id, true));
     List<Integer> ids = List.of(4, 5, 6);
     String members = nodes.members(ids);
-    String cluster = nodes.dengine("snapshot", "cluster-id").orElseThrow().getFirst();
+    var restored =
+        nodes.dengine("snapshot", "restore", backup, "--dir", nodes.directory(4), "--node-id", "4");
+    Nodes.require(restored.isPresent(), "the backup could not be restored");
     for (int id : ids) {
-      var restored =
-          nodes.dengine(
-              "snapshot",
-              "restore",
-              backup,
-              "--dir",
-              nodes.directory(id),
-              "--node-id",
-              "" + id,
-              "--members",
-              members,
-              "--cluster-id",
-              cluster);
-      Nodes.require(restored.isPresent(), "the backup could not be restored");
-      nodes.configure(id, "initial_cluster = \"" + members + "\"\ncluster_id = \"" + cluster + '"');
+      nodes.configure(id, "initial_cluster = \"" + members + '"');
       nodes.start(id, 3);
     }
     Nodes.await(

@@ -9,6 +9,7 @@ import dengine.engine.event.PendingMembershipChange;
 import dengine.engine.identity.PeerGate;
 import dengine.engine.latency.WriteStages;
 import dengine.engine.log.LogWriter;
+import dengine.engine.loop.AwaitedMembers;
 import dengine.engine.loop.EventLoop;
 import dengine.engine.loop.ForwardedCalls;
 import dengine.engine.loop.LeadershipView;
@@ -72,6 +73,7 @@ public final class Node implements AutoCloseable {
   private final boolean recoveredAll;
 
   private final Readiness readiness;
+  private final AwaitedMembers awaited;
   private final NodeLifecycle life;
   private final StateMachine stateMachine;
   private final DataQuota quota;
@@ -98,6 +100,7 @@ public final class Node implements AutoCloseable {
     var recovery = NodeRecovery.recover(parts, policy.autoRepair() && quarantine.isEmpty());
     this.corruption = recovery.corruption();
     Raft raft = new Raft(recovery.start(), options.raft(), parts.random(), clock.nanoTime());
+    this.awaited = new AwaitedMembers(identity.nodeId(), parts.membership(), storage.meta(), raft);
     this.recoveredLast = raft.last();
     this.recoveredAll =
         options.persistence() instanceof Persistence.DiskFirst
@@ -133,6 +136,7 @@ public final class Node implements AutoCloseable {
     stateMachine.onCorruption(loop.replicas()::corrupt);
     stateMachine.onSnapshotOutdated(loop.components().snapshots().taker()::renew);
     loop.components().snapshots().setMemoryBudget(memory);
+    awaited.start(loop.components().membership(), loop.components().writer());
     life.start(loop, new PeerReceiver(new PeerCalls(this, loop), loop, quota));
   }
 
@@ -170,8 +174,16 @@ public final class Node implements AutoCloseable {
   /// seconds behind, is repairing its state, or lacks its vote or an index. Empty if it is ready.
   public Optional<String> notReadyReason() {
     return Optional.ofNullable(loop.replicas().outOfService())
+        .or(this::awaitedMembers)
         .or(() -> readiness.problem(appliedIndex(), clock.nanoTime()))
         .or(services.readiness()::reason);
+  }
+
+  /// Why a restored node does not serve yet; empty if it is not waiting for other members.
+  /// @hidden
+  @ApiStatus.Internal
+  public Optional<String> awaitedMembers() {
+    return awaited.reason(membership());
   }
 
   /// The index up to which the state was correct when the latest repair began; [Long#MAX_VALUE] if

@@ -6,7 +6,6 @@ import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -106,16 +105,6 @@ public final class MemorySnapshots implements SnapshotStore {
           throw new StorageException.Corrupt(WHERE, 1, "rotten by a test");
         }
         return new ByteArrayInputStream(file.bytes);
-      }
-
-      @Override
-      public Snapshot export(OutputStream out, StateFilter filter) throws IOException {
-        ByteArrayOutputStream backup = new ByteArrayOutputStream();
-        filter.copy(stream(), backup);
-        backup.writeTo(out);
-        Snapshot stored = snapshot();
-        return new Snapshot(
-            stored.point(), backup.size(), stored.fingerprint(), stored.createdMillis());
       }
 
       @Override

@@ -126,7 +126,7 @@ public final class Raft {
   /// @param effects receives the effects for the host to carry out, before this call returns
   public void on(long now, Event event, Consumer<Effect> effects) {
     if (stopped) {
-      rejectAfterStop(event, effects);
+      reject(event, new Refusal.Stopped(), effects);
       return;
     }
     state.beginEvent(now, effects);
@@ -171,6 +171,16 @@ public final class Raft {
   @SuppressWarnings({"exports", "InvalidBlockTag"})
   public void requireVersion(ClusterVersion floor) {
     reconfiguration.requireVersion(floor);
+  }
+
+  /// Keeps this node from serving while it is the only voter. It adds the other initial members as
+  /// learners, and promotes them once they make a majority of the initial voters.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  @SuppressWarnings({"exports", "InvalidBlockTag"})
+  public void awaitMembers(Membership initial) {
+    reconfiguration.awaitMembers(initial);
   }
 
   /// Sets whether this node starts no election while its log is empty. It still votes.
@@ -282,7 +292,9 @@ public final class Raft {
 
   /// Whether this node is the leader and has applied everything that earlier leaders committed.
   public boolean leadsAndHasCaughtUp() {
-    return state.role() instanceof Role.Leader leader && state.applied() >= leader.firstOfTerm;
+    return state.role() instanceof Role.Leader leader
+        && state.applied() >= leader.firstOfTerm
+        && !reconfiguration.awaitsMembers();
   }
 
   /// Index of the first entry of the current term if this node has applied it, and so everything
@@ -430,6 +442,10 @@ public final class Raft {
     switch (event) {
       case Event.Tick() -> onTick();
       case Event.Received(int from, Message message) -> receive(from, message);
+      case Event.Proposed unused when reconfiguration.awaitsMembers() ->
+          reject(event, new Refusal.NotLeader(0), state::emit);
+      case Event.ReadAsked unused when reconfiguration.awaitsMembers() ->
+          reject(event, new Refusal.NotLeader(0), state::emit);
       case Event.Proposed(List<Event.Proposal> proposals) -> leaderLogic.onProposed(proposals);
       case Event.ReadAsked(List<Ticket> tickets) -> readIndex.onReadAsked(tickets);
       case Event.Persisted(long sequence) -> onPersisted(sequence);
@@ -675,9 +691,8 @@ public final class Raft {
     state.emit(new Effect.Fatal(cause));
   }
 
-  /// After the node has stopped, requests are rejected and all other events have no effect.
-  private static void rejectAfterStop(Event event, Consumer<Effect> effects) {
-    Refusal reason = new Refusal.Stopped();
+  /// Rejects a request. All other events have no effect.
+  private static void reject(Event event, Refusal reason, Consumer<Effect> effects) {
     switch (event) {
       case Event.Proposed(List<Event.Proposal> proposals) ->
           proposals.forEach(p -> effects.accept(new Effect.Refuse(p.ticket(), reason)));

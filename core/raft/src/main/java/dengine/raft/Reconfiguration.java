@@ -33,6 +33,9 @@ final class Reconfiguration {
 
   private List<Integer> quarantined = List.of();
 
+  /// See [Raft#awaitMembers]. It is [Membership#NONE] once another node has become a voter.
+  private Membership awaited = Membership.NONE;
+
   /// From worst to best. An unhealthy node may still serve requests, or hold a correct snapshot.
   private enum Health {
     QUARANTINED,
@@ -315,7 +318,7 @@ final class Reconfiguration {
         ready.add(id);
       }
     }
-    if (ready.isEmpty() || checkChangeCanBegin(leader).isPresent()) {
+    if (addAwaitedMember(leader) || ready.isEmpty() || checkChangeCanBegin(leader).isPresent()) {
       return;
     }
     List<Integer> chosen = chooseForPromotion(current, ready);
@@ -330,10 +333,44 @@ final class Reconfiguration {
     }
   }
 
+  void awaitMembers(Membership initial) {
+    awaited = initial;
+  }
+
+  /// Whether this node must not serve, because no other node is a voter yet. A joint configuration
+  /// counts, because from then on nothing is committed without the new voters.
+  boolean awaitsMembers() {
+    if (!awaited.voters().isEmpty() && !state.membership().voters().equals(List.of(state.id()))) {
+      awaited = Membership.NONE;
+    }
+    return !awaited.voters().isEmpty();
+  }
+
+  /// Adds one awaited member as a learner without a disk, which then only has to introduce itself.
+  private boolean addAwaitedMember(Role.Leader leader) {
+    if (!awaitsMembers() || checkChangeCanBegin(leader).isPresent()) {
+      return false;
+    }
+    Membership current = state.membership();
+    for (int id : awaited.members()) {
+      JointConsensus.Next next =
+          JointConsensus.after(current, new MembershipChange.Add(id, awaited.member(id)));
+      if (!current.isMember(id) && next.rejection().isEmpty()) {
+        append(leader, next.membership());
+        return true;
+      }
+    }
+    return false;
+  }
+
   /// A learner that replaces a voter comes first, since the number of voters stays the same.
   /// Otherwise as many learners as keep the number of voters odd: an even number tolerates no more
-  /// failures than one voter less.
+  /// failures than one voter less. Awaited members are promoted together, once they make a
+  /// majority.
   private List<Integer> chooseForPromotion(Membership current, List<Integer> ready) {
+    if (awaitsMembers()) {
+      return ready.size() >= awaited.voters().size() / 2 ? ready : List.of();
+    }
     for (int id : ready) {
       if (current.voters().contains(current.member(id).replaces())) {
         return List.of(id);

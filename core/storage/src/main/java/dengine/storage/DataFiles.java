@@ -15,8 +15,8 @@ final class DataFiles {
   private static final Pattern NAMED =
       Pattern.compile(
           "(LOCK|IDENTITY|RECOVERED|PROBE|ACCESS|DRAINED|COMMITTED|ORIGIN|QUARANTINE|NOSTATE"
-              + "|OUTCOMES|SCHEMAS|PEERS)"
-              + "(\\.tmp|\\.new|\\.recovered)?|evidence\\.snap|state|recovery\\.tmp");
+              + "|OUTCOMES|SCHEMAS|PEERS|STORAGE|RESTORED)"
+              + "(\\.tmp|\\.new|\\.recovered)?|evidence\\.snap|state|(recovery|restore)\\.tmp");
 
   private static final List<String> SUFFIXES =
       List.of(".seg", ".wal", PortableFiles.GARBAGE_SUFFIX);

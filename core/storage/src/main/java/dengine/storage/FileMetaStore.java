@@ -8,10 +8,10 @@ import dengine.raft.Membership;
 import dengine.storage.file.Disk;
 import dengine.storage.file.DiskErrors;
 import dengine.storage.file.FormatVersion;
-import dengine.storage.log.SegmentedLogStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ final class FileMetaStore implements MetaStore {
   private static final String OUTCOMES = "OUTCOMES";
   private static final String SCHEMAS = "SCHEMAS";
   static final String SCHEMAS_TEMPORARY = "SCHEMAS.tmp";
-  static final String PEERS = "PEERS";
+  private static final String PEERS = "PEERS";
   static final String PEERS_TEMPORARY = "PEERS.tmp";
   private static final int MAX_RECORD_BYTES = 4 << 10;
   private static final int MAX_SCHEMAS_BYTES = 16 << 20;
@@ -37,7 +37,8 @@ final class FileMetaStore implements MetaStore {
   private final Path directory;
   private final Identity expected;
   private volatile Optional<IdentityFile> stored;
-  private @Nullable SegmentedLogStore log;
+  private final Runnable beginLog;
+  private @Nullable LogStore log;
 
   /// Stays open, because it is written after every batch. Guarded by this object's monitor.
   private Disk.@Nullable File outcomes;
@@ -49,13 +50,15 @@ final class FileMetaStore implements MetaStore {
   private int formatOfVersions = FormatVersion.CURRENT;
 
   /// @param stored the identity on disk; empty for a new directory
-  /// @param log gets its first file when the identity is established
+  /// @param beginLog sets the log up before the identity is established
   FileMetaStore(
       Disk disk,
       Path directory,
       Identity expected,
       Optional<IdentityFile> stored,
-      SegmentedLogStore log) {
+      LogStore log,
+      Runnable beginLog) {
+    this.beginLog = beginLog;
     this.disk = disk;
     this.directory = directory;
     this.expected = expected;
@@ -88,7 +91,7 @@ final class FileMetaStore implements MetaStore {
   ///
   /// @param content appends to the log; all of it is durable before the directory has an identity
   void establish(IdentityFile wanted, Consumer<LogStore> content) {
-    SegmentedLogStore newLog = log;
+    LogStore newLog = log;
     if (stored.isPresent() || newLog == null) {
       throw new StorageException.ForeignIdentity(directory, expected, wanted.owner());
     }
@@ -96,7 +99,7 @@ final class FileMetaStore implements MetaStore {
       throw new IllegalArgumentException("opened for " + expected + ", not for " + wanted.owner());
     }
     log = null; // one attempt: after a failure the directory must be opened again
-    newLog.begin();
+    beginLog.run();
     content.accept(newLog);
     newLog.force();
     wanted.write(disk, directory);
@@ -106,6 +109,16 @@ final class FileMetaStore implements MetaStore {
   @Override
   public Optional<Membership> restored() {
     return stored.flatMap(IdentityFile::restored);
+  }
+
+  @Override
+  public boolean awaitsMembers() {
+    return SmallFiles.exists(disk, directory, RestoredDirectory.MARKER);
+  }
+
+  @Override
+  public void stopAwaitingMembers() {
+    SmallFiles.delete(disk, directory, RestoredDirectory.MARKER);
   }
 
   @Override
@@ -193,8 +206,7 @@ final class FileMetaStore implements MetaStore {
 
   @Override
   public void setStateOrigin(byte[] bytes) {
-    SmallFiles.delete(disk, directory, ORIGIN_TEMPORARY); // left by a failed attempt
-    SmallFiles.replace(disk, directory, ORIGIN, ORIGIN_TEMPORARY, bytes);
+    replace(disk, directory, ORIGIN, bytes);
   }
 
   @Override
@@ -246,27 +258,38 @@ final class FileMetaStore implements MetaStore {
 
   @Override
   public void setMemberSchemas(byte[] bytes) {
-    SmallFiles.delete(disk, directory, SCHEMAS_TEMPORARY); // left by a failed attempt
-    SmallFiles.replace(disk, directory, SCHEMAS, SCHEMAS_TEMPORARY, bytes);
+    replace(disk, directory, SCHEMAS, bytes);
   }
 
   @Override
   public Optional<byte[]> peerRecord() {
-    return readPeers(disk, directory);
-  }
-
-  static Optional<byte[]> readPeers(Disk disk, Path directory) {
-    return read(disk, directory, PEERS, MAX_RECORD_BYTES);
+    return read(PEERS);
   }
 
   @Override
   public void setPeerRecord(byte[] bytes) {
-    writePeers(disk, directory, bytes);
+    replace(disk, directory, PEERS, bytes);
   }
 
-  static void writePeers(Disk disk, Path directory, byte[] bytes) {
-    SmallFiles.delete(disk, directory, PEERS_TEMPORARY); // left by a failed attempt
-    SmallFiles.replace(disk, directory, PEERS, PEERS_TEMPORARY, bytes);
+  /// Durably writes all records of another store, except for its identity.
+  static void copyRecords(MetaStore from, Disk disk, Path directory) {
+    Map.of(
+            ORIGIN, from.stateOrigin(),
+            COMMITTED, from.commitRecord(),
+            OUTCOMES, from.outcomeRecord(),
+            SCHEMAS, from.memberSchemas(),
+            PEERS, from.peerRecord())
+        .forEach((name, record) -> record.ifPresent(it -> replace(disk, directory, name, it)));
+    SmallFiles.delete(disk, directory, QuarantineFile.TEMPORARY);
+    from.quarantine().ifPresent(quarantine -> QuarantineFile.write(disk, directory, quarantine));
+    if (from.isDrained()) {
+      SmallFiles.touch(disk, directory, DRAINED);
+    }
+  }
+
+  private static void replace(Disk disk, Path directory, String name, byte[] bytes) {
+    SmallFiles.delete(disk, directory, name + ".tmp"); // left by a failed attempt
+    SmallFiles.replace(disk, directory, name, name + ".tmp", bytes);
   }
 
   private Optional<byte[]> read(String name) {

@@ -26,6 +26,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jetbrains.annotations.ApiStatus;
 
 /// Stores a node's data in the files of one directory: `LOCK`, `IDENTITY`, the log's files
@@ -143,10 +144,7 @@ public final class FileStorageEngine implements StorageEngine {
       throws IOException {
     List<Path> found = disk.list(directory);
     // The owner is checked first: nothing may change in a directory of another node.
-    Optional<IdentityFile> identity =
-        found.contains(directory.resolve(IdentityFile.NAME))
-            ? Optional.of(ownIdentity(directory, expected, disk))
-            : Optional.empty();
+    Optional<IdentityFile> identity = ownIdentity(directory, expected, disk);
     List<Path> logFiles = logFiles(found);
     if (identity.isEmpty()) {
       DirectoryFence.rejectIfFenced(disk, directory, found);
@@ -157,11 +155,14 @@ public final class FileStorageEngine implements StorageEngine {
     FileSnapshotStore snapshots =
         new FileSnapshotStore(directory, expected, options, deletion, found);
     if (identity.isPresent()) {
-      requireLog(directory, logFiles);
-      rejectCorruptSnapshot(directory, expected, options, logFiles, snapshots);
+      requireLog(disk, directory, logFiles);
+      rejectCorruptSnapshot(snapshots, () -> readLog(directory, expected, disk, logFiles));
     }
     deleteLeftovers(disk, found);
     requireWritable(disk, directory);
+    if (identity.isEmpty()) {
+      SmallFiles.delete(disk, directory, StorageFile.NAME); // a crash came before the identity
+    }
     if (identity.isEmpty() && !logFiles.isEmpty()) {
       disk.delete(logFiles.getFirst());
       disk.forceDirectory(directory);
@@ -170,19 +171,26 @@ public final class FileStorageEngine implements StorageEngine {
     SegmentedLogStore log =
         new SegmentedLogStore(directory, expected, options, disk, deletion, kept);
     try {
-      SnapshotCoverage.require(directory, log.recovered().log(), snapshots);
-      // Only now: after a failed start, the operator may put a missing manifest back.
-      snapshots.deleteUnusedParts(found);
-      if (identity.isEmpty() || snapshots.discarded().isEmpty()) {
-        snapshots.forgetDiscard();
-      }
-      snapshots.finishDiscard();
+      tidySnapshots(directory, log.recovered().log(), snapshots, found);
     } catch (StorageException e) {
       log.close();
       throw e;
     }
-    FileMetaStore meta = new FileMetaStore(disk, directory, expected, identity, log);
+    FileMetaStore meta = new FileMetaStore(disk, directory, expected, identity, log, log::begin);
     return new FileStorageEngine(lock, meta, log, snapshots, deletion);
+  }
+
+  /// Checks that the snapshots cover the start of the log, and finishes what a crash has
+  /// interrupted.
+  static void tidySnapshots(
+      Path directory, RecoveredLog log, FileSnapshotStore snapshots, List<Path> found) {
+    SnapshotCoverage.require(directory, log, snapshots);
+    // Only now: after a failed start, the operator may put a missing manifest back.
+    snapshots.deleteUnusedParts(found);
+    if (!found.contains(directory.resolve(IdentityFile.NAME)) || snapshots.discarded().isEmpty()) {
+      snapshots.forgetDiscard();
+    }
+    snapshots.finishDiscard();
   }
 
   private static void requireWritable(Disk disk, Path directory) throws IOException {
@@ -242,7 +250,7 @@ public final class FileStorageEngine implements StorageEngine {
     }
   }
 
-  private static Closeable lock(Disk disk, Path directory) {
+  static Closeable lock(Disk disk, Path directory) {
     try {
       disk.createDirectory(directory);
       return disk.lock(directory.resolve(LOCK))
@@ -252,7 +260,7 @@ public final class FileStorageEngine implements StorageEngine {
     }
   }
 
-  private static void release(Closeable lock) {
+  static void release(Closeable lock) {
     try {
       lock.close();
     } catch (IOException e) {
@@ -267,7 +275,7 @@ public final class FileStorageEngine implements StorageEngine {
     return found.stream().filter(file -> SegmentFiles.number(file).isPresent()).toList();
   }
 
-  private static void deleteLeftovers(Disk disk, List<Path> found) throws IOException {
+  static void deleteLeftovers(Disk disk, List<Path> found) throws IOException {
     for (Path file : SnapshotNames.leftovers(found)) {
       disk.delete(file);
     }
@@ -286,16 +294,22 @@ public final class FileStorageEngine implements StorageEngine {
     }
   }
 
-  private static IdentityFile ownIdentity(Path directory, Identity expected, Disk disk) {
+  /// Empty for a new directory.
+  static Optional<IdentityFile> ownIdentity(Path directory, Identity expected, Disk disk) {
+    if (!SmallFiles.exists(disk, directory, IdentityFile.NAME)) {
+      return Optional.empty();
+    }
     IdentityFile identity = IdentityFile.read(disk, directory);
     if (!identity.owner().equals(expected)) {
       throw new StorageException.ForeignIdentity(directory, identity.owner(), expected);
     }
-    return identity;
+    return Optional.of(identity);
   }
 
-  /// Rejects a directory that has an identity and no log: its files were lost.
-  static void requireLog(Path directory, List<Path> logFiles) {
+  /// Rejects a directory that has an identity and no log: its files were lost, or the log is in an
+  /// application's storage.
+  static void requireLog(Disk disk, Path directory, List<Path> logFiles) {
+    StorageFile.requireAbsent(disk, directory);
     if (logFiles.isEmpty()) {
       Path first = directory.resolve(SegmentFiles.name(1));
       throw new StorageException.Corrupt(first, 0, "the file is missing");
@@ -304,7 +318,7 @@ public final class FileStorageEngine implements StorageEngine {
 
   /// Rejects logs and snapshots without an identity: another application wrote them, or the
   /// identity was lost.
-  private static void rejectForeign(List<Path> found, List<Path> logFiles) {
+  static void rejectForeign(List<Path> found, List<Path> logFiles) {
     for (Path file : found) {
       String name = String.valueOf(file.getFileName());
       boolean isData =
@@ -332,7 +346,7 @@ public final class FileStorageEngine implements StorageEngine {
             directory,
             "is a data directory of etcd, which d-engine cannot open. Save a snapshot with"
                 + " 'etcdctl snapshot save etcd.db', and convert it with 'dengine import etcd.db"
-                + " --dir NEW_DIRECTORY --members 1=HOST:PORT'. If etcd was stopped cleanly, you"
+                + " --dir NEW_DIRECTORY'. If etcd was stopped cleanly, you"
                 + " can import "
                 + snap.resolve("db")
                 + " instead. See docs/etcd.md");
@@ -373,12 +387,7 @@ public final class FileStorageEngine implements StorageEngine {
 
   /// A node does not start if its newest snapshot is corrupt: the disk lost bytes that were synced,
   /// and the operator should know. If no data is lost, the error explains how to recover.
-  private static void rejectCorruptSnapshot(
-      Path directory,
-      Identity expected,
-      StorageOptions options,
-      List<Path> logFiles,
-      FileSnapshotStore snapshots) {
+  static void rejectCorruptSnapshot(FileSnapshotStore snapshots, Supplier<RecoveredLog> log) {
     Optional<DamagedSnapshot> newest =
         snapshots.corruptSnapshots().stream()
             .filter(it -> SnapshotCoverage.isNewest(it, snapshots.list()))
@@ -387,11 +396,13 @@ public final class FileStorageEngine implements StorageEngine {
       snapshots.corruptSnapshots().forEach(FileStorageEngine::warn);
       return;
     }
-    RecoveredLog found;
-    try (ReadOnlyLog log = new ReadOnlyLog(options.disk(), directory, expected, logFiles)) {
-      found = log.recovered().log();
+    throw SnapshotCoverage.startupError(newest.get(), log.get(), snapshots.list());
+  }
+
+  private static RecoveredLog readLog(Path directory, Identity owner, Disk disk, List<Path> files) {
+    try (ReadOnlyLog log = new ReadOnlyLog(disk, directory, owner, files)) {
+      return log.recovered().log();
     }
-    throw SnapshotCoverage.startupError(newest.get(), found, snapshots.list());
   }
 
   private static void warn(DamagedSnapshot older) {

@@ -65,7 +65,7 @@ public final class NewDirectory {
 
   /// How a new cluster skips the indexes that the old one may have used for writes that are lost.
   ///
-  /// @param indexes how many to skip, 0 or more; the same for all members
+  /// @param indexes how many to skip, 0 or more
   /// @param state copies the state, and adapts it if it contains the index of its snapshot
   /// @hidden
   public record Gap(long indexes, StateCopier state) {
@@ -130,9 +130,10 @@ public final class NewDirectory {
     this.founding = founding;
   }
 
-  /// Creates a node's directory for a new cluster from a snapshot file. Each member needs its own,
-  /// made from the same file for the same members. When the members start, they bootstrap the
-  /// cluster like members with empty disks: only then do they agree on each other's disks.
+  /// Creates a node's directory for a new cluster from a snapshot file.
+  ///
+  /// The tools restore a single member. Releases up to 0.8.0 could restore several, whose
+  /// directories must still form their cluster, so the simulator creates those too.
   ///
   /// @param snapshot the file, which is verified while it is copied
   /// @param directory must not hold files of a node
@@ -158,11 +159,10 @@ public final class NewDirectory {
   }
 
   /// Like [#restore], but from a state that a tool has built, for example from the data of another
-  /// system. The state must be the same for all members.
+  /// system.
   ///
   /// @param index the index that the state has reached, at least 1
-  /// @param time its cluster time in milliseconds. Members do not form a cluster if their
-  ///     indexes or times differ
+  /// @param time its cluster time in milliseconds
   public static void create(
       StorageOptions options,
       Path directory,
@@ -184,7 +184,47 @@ public final class NewDirectory {
             Optional.empty(),
             Optional.of(point.membership()));
     Persist start = beginning(point, point.position().term());
-    engine.identityFile().establish(identity, log -> log.append(List.of(start)));
+    establish(engine, identity, log -> log.append(List.of(start)));
+  }
+
+  private void establish(
+      FileStorageEngine engine, IdentityFile identity, Consumer<LogStore> content) {
+    if (founding.members().members().size() == 1) {
+      SmallFiles.touch(options.disk(), directory, RestoredDirectory.MARKER);
+    }
+    engine.identityFile().establish(identity, content);
+  }
+
+  /// Prepares a directory for a start. Finishes a [#reassign] that a crash has interrupted.
+  ///
+  /// @return whether a restore or a recovery has created it, and the other members have yet to join
+  public static boolean awaitsMembers(StorageOptions options, Path directory) {
+    RestoredDirectory.promoteSuccessor(options.disk(), directory);
+    return RestoredDirectory.has(options.disk(), directory, RestoredDirectory.MARKER)
+        && RestoredDirectory.has(options.disk(), directory, IdentityFile.NAME);
+  }
+
+  /// Gives a restored directory the cluster id of its node's settings, which the other members have
+  /// too. Every file depends on that id, so this copies the data. Does nothing if the directory has
+  /// that id, belongs to another node, or has been used.
+  ///
+  /// @return whether the directory was changed
+  public static boolean reassign(StorageOptions options, Path directory, Founding founding) {
+    Disk disk = options.disk();
+    if (!RestoredDirectory.isUnused(disk, directory)) {
+      return false;
+    }
+    Identity owner = IdentityFile.read(disk, directory).owner();
+    if (owner.equals(founding.owner()) || owner.nodeId() != founding.owner().nodeId()) {
+      return false;
+    }
+    var made = new NewDirectory(options, directory.resolve(RestoredDirectory.SUCCESSOR), founding);
+    try (OfflineDirectory source = OfflineDirectory.open(disk, directory);
+        SurvivorData data = new SurvivorData(source)) {
+      made.make(engine -> made.copyLog(data, Instant.EPOCH, engine));
+    }
+    RestoredDirectory.promoteSuccessor(disk, directory);
+    return true;
   }
 
   /// Creates the directory of a new cluster with one member from the directory of a surviving node,
@@ -253,7 +293,7 @@ public final class NewDirectory {
       // Before anything is copied, which may take long: without a fence both directories could be
       // started.
       source.requireFenceable();
-      source.requireTrusted();
+      source.requireRecoverable();
       if (source.inspect().owner().clusterId() == founding.owner().clusterId()) {
         throw new IllegalArgumentException("the new cluster's id must differ from the old one");
       }
@@ -415,8 +455,7 @@ public final class NewDirectory {
     return new IllegalArgumentException("a gap needs a state machine that supports snapshots");
   }
 
-  /// Copies a snapshot into the new cluster. All copies for the same members are the same, byte for
-  /// byte.
+  /// Copies a snapshot into the new cluster.
   private SnapshotPoint copy(
       SnapshotFile source, Gap gap, Membership members, FileStorageEngine engine) {
     return write(
@@ -471,7 +510,7 @@ public final class NewDirectory {
         new IdentityFile(
                 founding.owner(), founding.incarnation(), Optional.of(members), Optional.empty())
             .withFormat(IdentityFile.formatFor(highest));
-    engine.identityFile().establish(identity, content);
+    establish(engine, identity, content);
   }
 
   private Optional<StorageException> fence(Path survivor) {

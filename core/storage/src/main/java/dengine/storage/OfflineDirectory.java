@@ -1,7 +1,9 @@
 package dengine.storage;
 
+import dengine.engine.identity.OwnDisk;
 import dengine.engine.spi.LogStore.Recovered;
 import dengine.engine.spi.MetaStore.Identity;
+import dengine.engine.spi.MetaStore.Quarantine;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Entry;
@@ -25,6 +27,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +90,7 @@ public final class OfflineDirectory implements AutoCloseable {
     BackgroundDeletion deletion = new BackgroundDeletion(directory, options);
     snapshots = new FileSnapshotStore(directory, identity.owner(), options, deletion, found);
     List<Path> files = FileStorageEngine.logFiles(found);
-    FileStorageEngine.requireLog(directory, files);
+    FileStorageEngine.requireLog(disk, directory, files);
     log = new ReadOnlyLog(disk, directory, identity.owner(), files);
     try {
       RecoveredLog recovered = log.recovered().log();
@@ -117,22 +120,6 @@ public final class OfflineDirectory implements AutoCloseable {
     } catch (RuntimeException e) {
       lock.ifPresent(DiskErrors::closeAfter);
       throw e;
-    }
-  }
-
-  /// Whether a path is a data directory whose node has been part of this cluster after it formed.
-  /// False if that cannot be read. The node may be running. Internal: public for the command line.
-  ///
-  /// @hidden
-  @ApiStatus.Internal
-  @SuppressWarnings({"InvalidBlockTag", "exports"})
-  public static boolean hasBeenMemberOf(Disk disk, Path directory, long clusterId) {
-    try {
-      IdentityFile identity = IdentityFile.read(disk, directory);
-      return identity.owner().clusterId() == clusterId
-          && (identity.initialMembers().isPresent() || identity.clusterIdentity() != 0);
-    } catch (StorageException unreadable) {
-      return false;
     }
   }
 
@@ -199,8 +186,18 @@ public final class OfflineDirectory implements AutoCloseable {
   ///
   /// @throws StorageException.Inconsistent with the node's reason
   public void requireTrusted() {
+    requireNoQuarantine(any -> true);
+  }
+
+  /// Like [#requireTrusted], but accepts an older copy. Its data is correct as far as it goes.
+  public void requireRecoverable() {
+    requireNoQuarantine(quarantine -> !quarantine.reason().startsWith(OwnDisk.OLDER_COPY));
+  }
+
+  private void requireNoQuarantine(Predicate<Quarantine> isObstacle) {
     requireState();
     QuarantineFile.read(disk, directory)
+        .filter(isObstacle)
         .ifPresent(
             quarantine -> {
               throw new StorageException.Inconsistent(

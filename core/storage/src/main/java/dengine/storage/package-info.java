@@ -1,5 +1,5 @@
 /// A node's data directory: log, snapshots and identity. [FileStorageEngine] opens it for a node,
-/// and [OlderCopy] readmits a directory that was reverted.
+/// and [CustomStorage] combines it with an application's own log.
 ///
 /// @serial exclude
 @NullMarked

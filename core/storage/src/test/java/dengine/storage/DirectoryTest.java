@@ -180,7 +180,7 @@ class DirectoryTest {
     assertThatThrownBy(() -> FileStorageEngine.open(directory(), new Identity(-1, 3), SMALL))
         .isInstanceOf(StorageException.ForeignIdentity.class)
         .hasMessageContaining("ffffffffffffffff")
-        .hasMessageContaining("restored only other members, restore this one");
+        .hasMessageContaining("if this is the right directory");
     open(directory(), SMALL).close();
   }
 

@@ -16,6 +16,7 @@ import dengine.engine.spi.StorageException;
 import dengine.raft.Position;
 import dengine.storage.file.Disk;
 import dengine.storage.file.StorageOptions;
+import dengine.storage.snapshot.BackupWriter;
 import dengine.storage.snapshot.SnapshotFile;
 import dengine.testkit.storage.SimulatedDisk;
 import java.io.ByteArrayOutputStream;
@@ -247,7 +248,7 @@ class SnapshotPartsTest {
     ByteArrayOutputStream backup = new ByteArrayOutputStream();
 
     try (Reading reading = store.open(FIRST)) {
-      reading.export(backup, InputStream::transferTo);
+      BackupWriter.write(reading, Changes.OWNER.clusterId(), InputStream::transferTo, backup);
     }
 
     Path file = Path.of("elsewhere", "backup");

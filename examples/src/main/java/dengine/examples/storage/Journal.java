@@ -1,86 +1,58 @@
 package dengine.examples.storage;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import dengine.engine.spi.StorageException;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.util.List;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// An append-only file of records in the format `length:4 crc:4 synced:8 content`. `synced` is how
 /// much of the file was durable when the record was written. It distinguishes corruption from a
 /// torn write after a crash. This class is not thread-safe, and its first failure is permanent.
-final class Journal implements AutoCloseable {
-
+final class Journal implements Closeable {
   private static final int HEADER = 16;
 
-  /// Receives the records in order.
-  interface Reader {
-    void record(DataInputStream content) throws IOException;
-  }
-
-  /// Writes the content of a record.
-  interface Content {
-    void writeTo(DataOutputStream out) throws IOException;
+  private interface Work {
+    void run() throws IOException;
   }
 
   private final Path path;
   private FileChannel file;
-  private long end;
   private long synced;
   private @Nullable StorageException failure;
 
-  Journal(Path path, Reader reader) throws IOException {
-    this.path = path;
-    this.file = open(path);
-    ByteBuffer all = ByteBuffer.wrap(Files.readAllBytes(path));
-    while (isRecord(all, (int) end)) {
-      int length = all.getInt((int) end);
-      reader.record(content(all, (int) end, length));
-      end += HEADER + length;
+  /// Passes the content of each record to `reader`, and removes a torn write from the end.
+  Journal(Path path, Consumer<ByteBuffer> reader) throws IOException {
+    ByteBuffer all = ByteBuffer.wrap(Files.exists(path) ? Files.readAllBytes(path) : new byte[0]);
+    int end = 0;
+    for (; isRecord(all, end); end += HEADER + all.getInt(end)) {
+      reader.accept(all.slice(end + HEADER, all.getInt(end)));
     }
-    rejectCorruption(all);
-    file.truncate(end);
-    sync();
-  }
-
-  private static FileChannel open(Path path) throws IOException {
-    return FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-  }
-
-  private static DataInputStream content(ByteBuffer all, int at, int length) {
-    byte[] bytes = new byte[length];
-    all.get(at + HEADER, bytes);
-    return new DataInputStream(new ByteArrayInputStream(bytes));
-  }
-
-  private static boolean isRecord(ByteBuffer all, int at) {
-    if (all.limit() - at < HEADER) {
-      return false;
-    }
-    int length = all.getInt(at);
-    return length > 0
-        && length <= all.limit() - at - HEADER
-        && all.getInt(at + 4) == crc(all.slice(at + 8, 8 + length));
-  }
-
-  /// An invalid record is treated as a torn write, unless a later record says that it was durable.
-  /// In that case it is corrupt.
-  private void rejectCorruption(ByteBuffer all) {
-    for (int at = (int) end + 1; at < all.limit() - HEADER; at++) {
-      if (isRecord(all, at) && all.getLong(at + 8) > end) {
+    for (int at = end + 1; at < all.limit(); at++) {
+      if (isRecord(all, at) && all.getLong(at + 8) > end) { // the invalid record was durable
         throw new StorageException.Corrupt(path, end, "the record does not verify");
       }
     }
+    this.path = path;
+    this.file = FileChannel.open(path, CREATE, WRITE).truncate(end).position(end);
+    force();
+    syncDirectory();
+  }
+
+  private static boolean isRecord(ByteBuffer all, int at) {
+    int length = all.limit() - at < HEADER ? 0 : all.getInt(at);
+    return length > 0
+        && length <= all.limit() - at - HEADER
+        && all.getInt(at + 4) == crc(all.slice(at + 8, 8 + length));
   }
 
   private static int crc(ByteBuffer bytes) {
@@ -89,69 +61,36 @@ final class Journal implements AutoCloseable {
     return (int) crc.getValue();
   }
 
-  private static ByteBuffer record(long synced, Content content) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    DataOutputStream out = new DataOutputStream(bytes);
-    out.writeLong(0);
-    out.writeLong(synced);
-    content.writeTo(out);
-    ByteBuffer record = ByteBuffer.wrap(bytes.toByteArray());
-    int length = record.limit() - HEADER;
-    record.putInt(0, length).putInt(4, crc(record.slice(8, 8 + length)));
-    return record;
-  }
-
-  void append(Content content) {
-    guarded(
-        "write",
-        () -> {
-          ByteBuffer record = record(synced, content);
-          int size = record.limit();
-          while (record.hasRemaining()) {
-            int unused = file.write(record, end + record.position());
-          }
-          end += size;
-        });
-  }
-
-  void force() {
-    guarded("sync", this::sync);
-  }
-
-  private void sync() throws IOException {
-    file.force(true);
-    synced = end;
-  }
-
-  /// Replaces the file by one with these records. A crash leaves either the old or the new file.
-  void replace(List<Content> contents) {
-    guarded(
-        "rewrite",
-        () -> {
-          Path next = path.resolveSibling("journal.new");
-          Files.deleteIfExists(next);
-          file.close();
-          file = open(next);
-          end = 0;
-          synced = 0;
-          for (Content content : contents) {
-            append(content);
-          }
-          sync();
-          Files.move(next, path, StandardCopyOption.ATOMIC_MOVE);
-          syncDirectory(path);
-        });
-  }
-
-  static void syncDirectory(Path child) throws IOException {
-    try (FileChannel directory =
-        FileChannel.open(child.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
-      directory.force(true);
+  void append(byte[] content) {
+    ByteBuffer record = ByteBuffer.allocate(HEADER + content.length);
+    record.putInt(0, content.length).putLong(8, synced).put(HEADER, content);
+    record.putInt(4, crc(record.slice(8, 8 + content.length)));
+    while (record.hasRemaining()) {
+      guarded("write", () -> file.write(record));
     }
   }
 
-  private interface Work {
-    void run() throws IOException;
+  void force() {
+    guarded("sync", () -> file.force(true));
+    guarded("sync", () -> synced = file.position());
+  }
+
+  /// Replaces the file by one with this record. A crash leaves either the old or the new file.
+  void replace(byte[] content) {
+    Path next = path.resolveSibling("journal.new");
+    guarded("close", file::close);
+    guarded("create", () -> file = FileChannel.open(next, CREATE, WRITE).truncate(0));
+    synced = 0;
+    append(content);
+    force();
+    guarded("rename", () -> Files.move(next, path, StandardCopyOption.ATOMIC_MOVE));
+    guarded("sync", this::syncDirectory);
+  }
+
+  private void syncDirectory() throws IOException {
+    try (FileChannel directory = FileChannel.open(path.toAbsolutePath().getParent())) {
+      directory.force(true);
+    }
   }
 
   /// A failed sync must not be tried again: the kernel would report success, and the data is gone.

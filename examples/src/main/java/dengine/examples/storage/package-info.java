@@ -1,4 +1,4 @@
-/// A custom storage engine: one file for log and identity, one file per snapshot.
+/// Custom storage: a node's log in one file.
 @NullMarked
 package dengine.examples.storage;
 

@@ -1,5 +1,6 @@
 package dengine.examples.storage;
 
+import dengine.storage.CustomStorage;
 import dengine.testkit.conformance.Conformance;
 import dengine.testkit.conformance.ConformanceTest;
 import dengine.testkit.conformance.StorageEngineConformance;
@@ -10,6 +11,10 @@ final class JournalStorageConformanceTest extends ConformanceTest {
 
   @Override
   protected Conformance conformance() {
-    return StorageEngineConformance.of(StorageSubject.onDisk(JournalStorage::new));
+    return StorageEngineConformance.of(
+        StorageSubject.onDisk(
+            (directory, identity) ->
+                CustomStorage.of(new JournalStorage(directory.resolve("journal")))
+                    .open(directory.resolve("node"), identity)));
   }
 }

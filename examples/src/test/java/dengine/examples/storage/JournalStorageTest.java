@@ -10,6 +10,12 @@ import dengine.engine.spi.MetaStore.Identity;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Effect.Persist;
 import dengine.raft.HardState;
+import dengine.raft.Membership;
+import dengine.storage.NewDirectory;
+import dengine.storage.file.StorageOptions;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -23,27 +29,53 @@ final class JournalStorageTest {
   @TempDir Path folder;
 
   @Test
-  void anEngineRunsOnIt() {
-    EngineConfig config = EngineConfig.of(folder.resolve("data")).withClusterId(5);
-    for (String expected : List.of("nothing", "hello")) {
-      Identity identity = new Identity(config.effectiveClusterId(), 1);
-      try (EmbeddedEngine engine =
-          EmbeddedEngine.builder(config)
-              .storage(new JournalStorage(folder.resolve("journal"), identity))
-              .start()) {
-        engine.waitReady(Duration.ofSeconds(30));
-        assertThat(engine.client().get("greeting").map(KeyValue::text).orElse("nothing"))
-            .isEqualTo(expected);
+  void aNodeKeepsItsDataAcrossRestarts() {
+    for (String expected : List.of("nothing", "hello", "hello")) {
+      try (EmbeddedEngine engine = start("node")) {
+        assertThat(greeting(engine)).isEqualTo(expected);
         engine.client().put("greeting", "hello");
-        var unused = engine.admin().createSnapshot();
       }
     }
   }
 
   @Test
+  void aBackupIsRestoredIntoAnEmptyJournal() throws IOException {
+    Path backup = folder.resolve("backup.snap");
+    try (EmbeddedEngine engine = start("lost");
+        OutputStream out = Files.newOutputStream(backup)) {
+      engine.client().put("greeting", "hello");
+      var unused = engine.admin().saveSnapshot(out);
+    }
+
+    // An operator would run: dengine snapshot restore backup.snap --dir restored/data
+    var founding = new NewDirectory.Founding(new Identity(5, 1), 7, Membership.of(1));
+    NewDirectory.restore(StorageOptions.DEFAULT, backup, folder.resolve("restored/data"), founding);
+
+    for (String expected : List.of("hello", "again")) {
+      try (EmbeddedEngine engine = start("restored")) {
+        assertThat(greeting(engine)).isEqualTo(expected);
+        engine.client().put("greeting", "again");
+      }
+    }
+  }
+
+  private EmbeddedEngine start(String name) {
+    Path home = folder.resolve(name);
+    EmbeddedEngine engine =
+        EmbeddedEngine.builder(EngineConfig.of(home.resolve("data")))
+            .storage(new JournalStorage(home.resolve("journal")))
+            .start();
+    engine.waitReady(Duration.ofSeconds(30));
+    return engine;
+  }
+
+  private static String greeting(EmbeddedEngine engine) {
+    return engine.client().get("greeting").map(KeyValue::text).orElse("nothing");
+  }
+
+  @Test
   void aFailureIsFinal() throws Exception {
-    try (JournalStorage storage = new JournalStorage(folder, new Identity(1, 1))) {
-      storage.establish(new Identity(1, 1), 7);
+    try (JournalStorage storage = new JournalStorage(folder)) {
       Persist vote = new Persist(1, Optional.of(new HardState(1, 1)), 0, List.of());
       Thread.currentThread().interrupt(); // closes the file
 

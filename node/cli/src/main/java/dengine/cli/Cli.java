@@ -97,12 +97,28 @@ final class Cli {
       boolean startsNode =
           command.getParent() == null || command.getCommand() instanceof ServerCommand;
       EtcdFlags.hint(startsNode ? unmatched.getUnmatched() : List.of())
+          .or(() -> replacementOf(command, unmatched.getUnmatched().getFirst()))
           .or(() -> suggestion(unmatched).map(meant -> "did you mean " + meant + "?"))
           .ifPresent(advice -> message.append("; ").append(advice));
     }
     err.println(message);
     err.println("Try '" + command.getCommandSpec().qualifiedName(" ") + " --help'.");
     return ExitCode.USAGE;
+  }
+
+  /// A runbook may be years old when it is needed, and its reader is in a hurry.
+  private static Optional<String> replacementOf(CommandLine command, String word) {
+    if (word.equals("readmit")) {
+      return Optional.of(
+          "stop all nodes, run 'dengine recover' on the one with the newest data, and start the"
+              + " others with empty data directories");
+    }
+    return word.matches("(--)?cluster-id(=.*)?")
+            && command.getCommandName().matches("snapshot|restore|import")
+        ? Optional.of(
+            "a restore needs no id. Run 'dengine snapshot restore FILE --dir DIR' for the first"
+                + " member only, and start the others with empty data directories")
+        : Optional.empty();
   }
 
   /// A command with the same letters, which picocli misses, or else what it finds.

@@ -28,7 +28,6 @@ import dengine.cli.security.RoleCommand;
 import dengine.cli.security.UserCommand;
 import dengine.cli.service.ServiceCommand;
 import dengine.cli.storage.LogCommand;
-import dengine.cli.storage.ReadmitCommand;
 import dengine.cli.storage.RecoverCommand;
 import dengine.cli.storage.SnapshotCommand;
 import java.util.List;
@@ -81,7 +80,6 @@ final class Root {
           ImportCommand.class,
           LogCommand.class,
           RecoverCommand.class,
-          ReadmitCommand.class,
           AuthCommand.class,
           UserCommand.class,
           RoleCommand.class,

@@ -7,6 +7,7 @@ import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore.Reading;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.kv.access.StateCopy;
+import dengine.storage.snapshot.BackupWriter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -60,7 +61,9 @@ final class BackupLength {
       long bytes =
           known.isPresent()
               ? known.getAsLong()
-              : reading.export(new Discarded(), StateCopy::forBackup).bytes();
+              : BackupWriter.write(
+                      reading, node.identity().clusterId(), StateCopy::forBackup, new Discarded())
+                  .bytes();
       return new Snapshot(stored.point(), bytes, stored.fingerprint(), stored.createdMillis());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -72,7 +75,7 @@ final class BackupLength {
     if (parts == null) {
       try (InputStream state = reading.stream()) {
         return StateCopy.keepsLength(state)
-            ? OptionalLong.of(reading.snapshot().bytes())
+            ? reading.backupBytes(OptionalLong.empty(), () -> cancelled)
             : OptionalLong.empty();
       }
     }

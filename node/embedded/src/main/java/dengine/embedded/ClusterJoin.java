@@ -53,7 +53,7 @@ final class ClusterJoin {
   private volatile boolean hasWarned;
 
   /// @param machine the name of the node's state machine, which the cluster to join must run too
-  /// @param given the application's storage; null for files in the data directory
+  /// @param given the simulator's storage; null for the data directory
   ClusterJoin(
       EngineConfig config,
       String machine,
@@ -78,6 +78,21 @@ final class ClusterJoin {
     if (config.join() == null && owner().isEmpty()) {
       guard.checkOnlyVoter();
     }
+  }
+
+  /// Gives a restored directory the id that these settings would give a new cluster. A single node
+  /// without a configured id keeps the random one from the restore.
+  ///
+  /// @return whether the id has changed
+  boolean adoptRestored(RandomGenerator random) {
+    return config.isClusterKnown()
+        && RestoredStart.adopt(
+            config.clusterId().isEmpty() && ordinal != null
+                ? idOfPattern()
+                : config.effectiveClusterId(),
+            nonZero(random),
+            config,
+            options);
   }
 
   /// Fills in the cluster's id: the one in the node's data or, on a new disk, the one of the
@@ -171,11 +186,15 @@ final class ClusterJoin {
     if (join != null) {
       return find(join).clusterId();
     }
-    if (ordinal != null) {
-      List<MemberAddress> first = config.members().stream().limit(MEMBERS_IN_ID).toList();
-      return ordinal.clusterOfNewDisk(
-          EngineConfig.of(first.getFirst().id(), first, config.dataDir()).effectiveClusterId());
-    }
+    return ordinal == null ? nonZero(random) : ordinal.clusterOfNewDisk(idOfPattern());
+  }
+
+  private long idOfPattern() {
+    List<MemberAddress> first = config.members().stream().limit(MEMBERS_IN_ID).toList();
+    return EngineConfig.of(first.getFirst().id(), first, config.dataDir()).effectiveClusterId();
+  }
+
+  private static long nonZero(RandomGenerator random) {
     long drawn = random.nextLong();
     while (drawn == 0) {
       drawn = random.nextLong();

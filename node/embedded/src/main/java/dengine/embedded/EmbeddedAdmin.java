@@ -21,6 +21,7 @@ import dengine.kv.access.StateCopy;
 import dengine.raft.Membership;
 import dengine.raft.MembershipChange;
 import dengine.raft.Refusal;
+import dengine.storage.snapshot.BackupWriter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -242,7 +243,8 @@ record EmbeddedAdmin(
         throw new SnapshotFailedException(
             "the node no longer has the snapshot that it has just taken; try again");
       }
-      return described(reading.export(out, StateCopy::forBackup));
+      return described(
+          BackupWriter.write(reading, node().identity().clusterId(), StateCopy::forBackup, out));
     } catch (NodeException | StorageException failure) {
       throw snapshotFailure(failure);
     }

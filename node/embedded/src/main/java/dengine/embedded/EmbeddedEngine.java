@@ -17,8 +17,10 @@ import dengine.embedded.request.UnchangedKeys;
 import dengine.engine.Node;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
+import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.Placement;
+import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
 import dengine.engine.spi.Transport;
@@ -32,10 +34,10 @@ import dengine.kv.request.RequestContext;
 import dengine.kv.request.RequestService;
 import dengine.kv.watch.WatchActivity;
 import dengine.machine.Service;
-import dengine.machine.session.MachineName;
 import dengine.operations.Operations;
 import dengine.server.config.ServerConfig;
 import dengine.service.ServiceEndpoint;
+import dengine.storage.CustomStorage;
 import dengine.storage.file.StorageOptions;
 import dengine.tables.TableService;
 import dengine.tables.TableServices;
@@ -44,7 +46,6 @@ import dengine.tools.StoreInspector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -260,18 +261,6 @@ public final class EmbeddedEngine extends EmbeddedNode {
         host(), deadline -> new EmbeddedAuth(requests, RequestContext.ofApplication(deadline)));
   }
 
-  /// Resolves the cluster id, and returns the configuration with it. A single node reads the id
-  /// from its data, or generates one on an empty disk. A node that joins for the first time asks a
-  /// member. A configuration that already has the id is returned unchanged.
-  ///
-  /// @throws dengine.api.ClusterUnavailableException if no member responds in time
-  /// @throws StorageException if the directory cannot be used
-  public static EngineConfig located(EngineConfig config) {
-    return new ClusterJoin(
-            config, MachineName.STORE, null, StorageOptions.DEFAULT, ServerConfig.defaults())
-        .locate(new SecureRandom(), false, () -> {});
-  }
-
   /// The state machine of this engine, for reading what this node has applied.
   public KeyValueStore store() {
     return store.unguarded();
@@ -364,9 +353,27 @@ public final class EmbeddedEngine extends EmbeddedNode {
       return this;
     }
 
-    /// Uses custom storage instead of files in the data directory. If it was opened for a specific
-    /// cluster, the configuration must have that cluster's id.
-    public Builder storage(StorageEngine engine) {
+    /// Keeps the Raft log in the application's own storage, which the engine closes. The data
+    /// directory still has the node's identity and snapshots. A node with data does not start if
+    /// this call is added or removed.
+    public Builder storage(LogStore log) {
+      setup.custom = CustomStorage.of(log);
+      return this;
+    }
+
+    /// Like [#storage(LogStore)], and keeps the snapshots there too. Members send each other their
+    /// snapshots' bytes, so all of them need the same kind of store.
+    public Builder storage(LogStore log, SnapshotStore snapshots) {
+      setup.custom = CustomStorage.of(log, snapshots);
+      return this;
+    }
+
+    /// Replaces the whole data directory. Internal: public for the simulator.
+    ///
+    /// @hidden
+    @ApiStatus.Internal
+    @SuppressWarnings("InvalidBlockTag")
+    public Builder openStorage(StorageEngine engine) {
       setup.storage = engine;
       return this;
     }

@@ -206,13 +206,11 @@ public record EngineConfig(
   /// The cluster's id: the configured one, or the one derived from the members' ids and addresses.
   ///
   /// @throws IllegalStateException for a single or joining node without a configured id. Use
-  ///     [EmbeddedEngine#located] to read it from the data or from a member, or use
   ///     [EmbeddedEngine#config] once the node has started
   public long effectiveClusterId() {
     if (!isClusterKnown()) {
       throw new IllegalStateException(
-          "the cluster id is not configured; call EmbeddedEngine.located to read it from"
-              + " the node's data or from a cluster member");
+          "the cluster id is not configured; the config() of the running node has it");
     }
     if (clusterId.isPresent()) {
       return clusterId.getAsLong();
@@ -336,6 +334,11 @@ public record EngineConfig(
     /// with its address.
     public Builder join(Join how) {
       this.join = how;
+      return this;
+    }
+
+    Builder withoutJoin() {
+      this.join = null;
       return this;
     }
 

@@ -1,21 +1,19 @@
 package dengine.embedded;
 
-import dengine.server.config.Origin;
-import java.util.Set;
 import dengine.api.log.SafeLogger;
 import dengine.backup.ScheduledBackups;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ConfigProblem;
 import dengine.server.config.EffectiveSetting;
+import dengine.server.config.Origin;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.check.DirectoryMarker;
-import dengine.server.config.exposure.Exposure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// Keeps a node without data from creating a cluster by accident (rule I10).
 ///
@@ -34,7 +32,7 @@ final class NewClusterGuard {
   private final boolean usesDirectory;
   private final Optional<String> exposed;
 
-  /// @param usesDirectory false if the application provides the storage
+  /// @param usesDirectory false in a simulation, which has no data directory
   /// @param exposed an address at which other machines can reach the node
   NewClusterGuard(
       EngineConfig config, ServerConfig settings, boolean usesDirectory, Optional<String> exposed) {
@@ -146,30 +144,25 @@ final class NewClusterGuard {
     if (backups == null || DirectoryMarker.TEMPORARY.isIn(directory)) {
       return Optional.empty();
     }
-    String storage = usesDirectory ? directory.toString() : "its storage";
     try {
       return ScheduledBackups.newestOfNode(backups, config.nodeId())
           .map(
               backup ->
                   ("%s has no data, but node %d has saved backups, such as %s. Mount its volume,"
-                          + " set cluster.join, or restore a backup with '%s'. For a new cluster,"
-                          + " set backup.directory to another directory")
-                      .formatted(storage, config.nodeId(), backup, restoreCommand(backup)));
+                          + " or set cluster.join. If no member has the data, restore one node with"
+                          + " '%s'. For a new cluster, set backup.directory to another directory")
+                      .formatted(directory, config.nodeId(), backup, restoreCommand(backup)));
     } catch (IOException e) {
       return Optional.of(
           ("%s has no data, and backup.directory may have backups of node %d, but cannot be read"
                   + " (%s). Correct its permissions or its mount")
-              .formatted(storage, config.nodeId(), e));
+              .formatted(directory, config.nodeId(), e));
     }
   }
 
-  /// Several members are restored together, which takes more than one command.
   private String restoreCommand(Path backup) {
-    String address = config.self().address();
-    return usesDirectory && config.members().size() == 1 && !address.isEmpty()
-        ? "dengine snapshot restore %s --dir %s --node-id %d --members %3$d=%s"
-            .formatted(backup, directory, config.nodeId(), address)
-        : "dengine snapshot restore";
+    return "dengine snapshot restore %s --dir %s --node-id %d"
+        .formatted(backup, directory, config.nodeId());
   }
 
   private ConfigException refusal(String why) {

@@ -10,7 +10,7 @@ import java.util.Optional;
 /// The running parts that every node has, whatever its state machine.
 ///
 /// @param config with the cluster's id filled in
-/// @param files the layout of the data directory; empty if the application gave its own storage
+/// @param files the layout of the data directory; empty unless it has the log
 /// @param certificates empty without TLS
 record NodeHost(
     EngineConfig config,

@@ -1,7 +1,5 @@
 package dengine.embedded;
 
-import dengine.server.config.check.DirectoryMarker;
-import dengine.server.config.exposure.CompilerBug;
 import dengine.api.EngineStoppedException;
 import dengine.api.log.SafeLogger;
 import dengine.backup.DataDirectory;
@@ -24,14 +22,17 @@ import dengine.machine.session.MachineName;
 import dengine.operations.Operations;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.StateMachineKind;
+import dengine.server.config.check.DirectoryMarker;
+import dengine.server.config.exposure.CompilerBug;
 import dengine.server.config.exposure.Exposure;
+import dengine.storage.CustomStorage;
 import dengine.storage.FileStorageEngine;
+import dengine.storage.NewDirectory;
 import dengine.storage.file.StorageOptions;
 import dengine.tls.ClientCertificates;
 import dengine.tls.NodeTls;
 import dengine.tls.TlsMode;
 import dengine.tls.TlsProblem;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -78,7 +79,11 @@ final class NodeSetup {
   private String listenAddress;
 
   StorageOptions storageOptions = StorageOptions.DEFAULT;
+  @Nullable CustomStorage custom;
+
+  /// Takes the place of the data directory, in a simulation.
   @Nullable StorageEngine storage;
+
   @Nullable Transport transport;
   MemoryBudget memory = MemoryBudget.wholeHeap();
   Clock clock = Clock.SYSTEM;
@@ -142,6 +147,7 @@ final class NodeSetup {
   private String prepare(Kind<?> kind) {
     String machine = kind.prepare();
     checkSecurity();
+    checkJvm();
     return machine;
   }
 
@@ -169,8 +175,8 @@ final class NodeSetup {
     }
   }
 
-  private void checkJvm(Optional<String> exposed) {
-    exposed.ifPresent(CompilerBug::checkReachableAt);
+  private void checkJvm() {
+    exposedAddress().ifPresent(CompilerBug::checkReachableAt);
     if (settings.backupDirectory().isPresent()
         && !DirectoryMarker.TEMPORARY.isIn(config.dataDir())) {
       CompilerBug.check("this node takes backups");
@@ -233,20 +239,17 @@ final class NodeSetup {
     EngineShutdown shutdown = null;
     try {
       String machine = prepare(kind);
-      Optional<String> exposed = exposedAddress();
-      checkJvm(exposed);
       operations.open(runsService);
-      var guard = new NewClusterGuard(config, settings, storage == null, exposed);
+      boolean isRestored = prepareRestored();
+      var guard = new NewClusterGuard(config, settings, storage == null, exposedAddress());
       var cluster = new ClusterJoin(config, machine, storage, storageOptions, settings);
       cluster.checkNewDisk(guard);
       port = opensPortFirst() ? openPort(machine, operations) : null;
+      boolean isNew = isRestored && cluster.adoptRestored(random);
       EngineConfig located =
           cluster.locate(random, asksToJoin, port == null ? () -> {} : port::declareEmpty);
-      var identity = new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
-      if (engine == null) {
-        engine = FileStorageEngine.open(located.dataDir(), identity, storageOptions);
-      }
-      MachineName.requireOwner(machine, engine, storage == null ? config.dataDir() : engine);
+      engine = engine == null ? openStorage(located) : engine;
+      checkData(machine, located, engine, isNew);
       if (port == null && opensPort()) {
         port = openPort(machine, operations);
       }
@@ -255,7 +258,7 @@ final class NodeSetup {
       }
       located = cluster.chooseRole(located, engine, guard);
       Transport network = port == null ? transport : port.grpc();
-      node = builder(located, identity, engine, kind.open(engine), network).start();
+      node = builder(located, engine, kind.open(engine), network).start();
       guard.started();
       boolean snapshotAtStop = port != null && settings.stateMachine() == StateMachineKind.MEMORY;
       shutdown = new EngineShutdown(node, operations, snapshotAtStop);
@@ -275,6 +278,33 @@ final class NodeSetup {
       Node running = node; // it closes what it was built with
       stop(node, shutdown == null ? () -> operations.stop(running, false) : shutdown::close);
       throw failure;
+    }
+  }
+
+  /// Returns whether the node was restored, and has not been joined by the other members yet.
+  private boolean prepareRestored() {
+    if (storage != null || !NewDirectory.awaitsMembers(storageOptions, config.dataDir())) {
+      return false;
+    }
+    config = RestoredStart.asInitialMember(config, settings);
+    return true;
+  }
+
+  private static MetaStore.Identity identityOf(EngineConfig located) {
+    return new MetaStore.Identity(located.effectiveClusterId(), located.nodeId());
+  }
+
+  private StorageEngine openStorage(EngineConfig located) {
+    return custom == null
+        ? FileStorageEngine.open(located.dataDir(), identityOf(located), storageOptions)
+        : custom.open(located.dataDir(), identityOf(located), storageOptions);
+  }
+
+  /// @param isNew whether a restored cluster has just taken its id, perhaps from the old cluster
+  private void checkData(String machine, EngineConfig located, StorageEngine data, boolean isNew) {
+    MachineName.requireOwner(machine, data, config.dataDir());
+    if (!isNew) {
+      settings.backupDirectory().ifPresent(at -> RevertedDataGuard.check(located, data, at));
     }
   }
 
@@ -346,18 +376,17 @@ final class NodeSetup {
             located.raft().electionTimeout()),
         shutdown,
         operations,
-        storage == null ? Optional.of(storageOptions) : Optional.empty(),
+        storage == null && custom == null ? Optional.of(storageOptions) : Optional.empty(),
         network instanceof GrpcTransport grpc ? grpc.certificates() : Optional.empty());
   }
 
   private NodeBuilder builder(
       EngineConfig located,
-      MetaStore.Identity identity,
       StorageEngine engine,
       StateMachine machine,
       @Nullable Transport network) {
     NodeBuilder builder =
-        new NodeBuilder(identity, located.membership())
+        new NodeBuilder(identityOf(located), located.membership())
             .address(located.self().address())
             .storage(engine)
             .stateMachine(machine)
@@ -376,7 +405,7 @@ final class NodeSetup {
     return network == null ? builder : builder.transport(network);
   }
 
-  private static void release(
+  private void release(
       @Nullable Transport network,
       @Nullable StorageEngine engine,
       Kind<?> kind,
@@ -387,6 +416,8 @@ final class NodeSetup {
       }
       if (engine != null) {
         engine.close();
+      } else if (custom != null) {
+        custom.log().close();
       }
       kind.release();
     } finally {

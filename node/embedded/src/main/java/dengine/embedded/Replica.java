@@ -13,8 +13,10 @@ import dengine.engine.Completion;
 import dengine.engine.NodeException;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
+import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.Placement;
+import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StateMachine;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
@@ -26,6 +28,7 @@ import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import dengine.service.ServiceEntry;
+import dengine.storage.CustomStorage;
 import dengine.storage.file.StorageOptions;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -381,8 +384,24 @@ public final class Replica<M, C, R extends @Nullable Object> extends EmbeddedNod
       return this;
     }
 
-    /// Uses custom storage instead of files; see [EmbeddedEngine.Builder#storage].
-    public Builder<M, C, R> storage(StorageEngine engine) {
+    /// See [EmbeddedEngine.Builder#storage(LogStore)].
+    public Builder<M, C, R> storage(LogStore log) {
+      setup.custom = CustomStorage.of(log);
+      return this;
+    }
+
+    /// See [EmbeddedEngine.Builder#storage(LogStore, SnapshotStore)].
+    public Builder<M, C, R> storage(LogStore log, SnapshotStore snapshots) {
+      setup.custom = CustomStorage.of(log, snapshots);
+      return this;
+    }
+
+    /// Replaces the whole data directory. Internal: public for the simulator.
+    ///
+    /// @hidden
+    @ApiStatus.Internal
+    @SuppressWarnings("InvalidBlockTag")
+    public Builder<M, C, R> openStorage(StorageEngine engine) {
       setup.storage = engine;
       return this;
     }

@@ -20,14 +20,10 @@ final class ServerSettings {
   private ServerSettings() {}
 
   static EngineConfig translate(ServerConfig config) {
-    List<MemberAddress> members =
-        config.members().stream()
-            .map(m -> new MemberAddress(m.id(), m.address().toString(), m.learner()))
-            .toList();
     return new EngineConfig(
         config.nodeId(),
         config.clusterId(),
-        members,
+        addresses(config.members()),
         config.dataDir(),
         config.raft(),
         switch (config.strategy()) {
@@ -44,6 +40,17 @@ final class ServerSettings {
         config.tls(),
         config.keepsHistory(),
         config.history());
+  }
+
+  /// See [ServerConfig#initialMembers].
+  static List<MemberAddress> initialMembers(ServerConfig config) {
+    return addresses(config.initialMembers());
+  }
+
+  private static List<MemberAddress> addresses(List<ClusterMember> members) {
+    return members.stream()
+        .map(m -> new MemberAddress(m.id(), m.address().toString(), m.learner()))
+        .toList();
   }
 
   private static @Nullable Join join(@Nullable JoinSettings settings) {

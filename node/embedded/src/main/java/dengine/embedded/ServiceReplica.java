@@ -10,7 +10,9 @@ import dengine.api.service.ServiceClient;
 import dengine.api.service.Subscription;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
+import dengine.engine.spi.LogStore;
 import dengine.engine.spi.MemoryBudget;
+import dengine.engine.spi.SnapshotStore;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.Transport;
 import dengine.grpc.service.ReplicatedService;
@@ -25,6 +27,7 @@ import dengine.service.ServiceEndpoint;
 import dengine.service.ServiceEntry;
 import dengine.service.ServiceTypes;
 import dengine.service.fields.ServiceMachine;
+import dengine.storage.CustomStorage;
 import dengine.storage.file.StorageOptions;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -293,9 +296,25 @@ public final class ServiceReplica<S, E> extends EmbeddedNode implements ServiceC
       return this;
     }
 
-    /// See [Replica.Builder#storage].
-    public Builder<S, E> storage(StorageEngine value) {
-      setup.storage = Objects.requireNonNull(value, "storage");
+    /// See [EmbeddedEngine.Builder#storage(LogStore)].
+    public Builder<S, E> storage(LogStore log) {
+      setup.custom = CustomStorage.of(log);
+      return this;
+    }
+
+    /// See [EmbeddedEngine.Builder#storage(LogStore, SnapshotStore)].
+    public Builder<S, E> storage(LogStore log, SnapshotStore snapshots) {
+      setup.custom = CustomStorage.of(log, snapshots);
+      return this;
+    }
+
+    /// Replaces the whole data directory. Internal: public for the simulator.
+    ///
+    /// @hidden
+    @ApiStatus.Internal
+    @SuppressWarnings("InvalidBlockTag")
+    public Builder<S, E> openStorage(StorageEngine engine) {
+      setup.storage = engine;
       return this;
     }
 

@@ -124,7 +124,7 @@ final class StoreKind implements NodeSetup.Kind<EmbeddedEngine> {
     }
   }
 
-  /// Records changes to the access rules on disk, unless the application supplied the storage.
+  /// Records changes to the access rules on disk, unless the node has no data directory.
   private AccessGate gate(GuardedStore guarded) {
     if (setup.storage != null) {
       return new AccessGate(Optional.empty());

@@ -89,7 +89,7 @@ record HealthProbes(Node node, Admin admin, Lifecycle lifecycle, ApplicationChec
       return HttpReply.no("draining " + text(now));
     }
     if (!now.isServing()) {
-      return HttpReply.no(text(now));
+      return HttpReply.no(text(now) + node.awaitedMembers().map(why -> ": " + why).orElse(""));
     }
     return application
         .notReadyReason()

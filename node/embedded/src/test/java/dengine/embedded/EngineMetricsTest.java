@@ -210,7 +210,7 @@ final class EngineMetricsTest {
     MetaStore.Identity identity = new MetaStore.Identity(17, 1);
     try (EmbeddedEngine engine =
         EmbeddedEngine.builder(EngineConfig.of(directory.resolve("nothing")).withClusterId(17))
-            .storage(FileStorageEngine.open(directory, identity, StorageOptions.DEFAULT))
+            .openStorage(FileStorageEngine.open(directory, identity, StorageOptions.DEFAULT))
             .start()) {
       new EngineMetrics(engine).bindTo(registry);
 

@@ -1,7 +1,5 @@
 package dengine.embedded;
 
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -18,6 +16,8 @@ import dengine.server.config.check.DirectoryMarker;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.file.StorageOptions;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -130,7 +130,7 @@ final class NewClusterGuardTest {
     assertThatThrownBy(() -> start(backedUp(1, "unmounted")))
         .isInstanceOf(ConfigException.class)
         .hasMessageContainingAll("has saved backups", root.resolve("backups").toString())
-        .hasMessageContaining("--node-id 1 --members 1=" + addresses.getFirst());
+        .hasMessageContaining("--dir " + root.resolve("unmounted") + " --node-id 1");
     assertThat(ready(backedUp(1, "data")).isLeader()).isTrue();
   }
 

@@ -13,7 +13,6 @@ import dengine.raft.Membership;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import dengine.storage.NewDirectory;
-import dengine.storage.OlderCopy;
 import dengine.storage.file.StorageOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -84,7 +83,7 @@ final class OldDisksTest {
 
   @Test
   @Tag("slow")
-  void aClusterOfOlderCopiesComesBackWithTheNewestOfThem() throws IOException {
+  void aClusterIsRecoveredFromACopyThatHasStoppedAsOlder() throws IOException {
     startThree();
     nodes.stop(1, 2, 3);
     copy("first-1", "older-1");
@@ -98,12 +97,16 @@ final class OldDisksTest {
     nodes.add(start(member(3, "first")));
     for (int id = 1; id <= 2; id++) {
       assertThat(endOf(member(id, "older"))).hasStackTraceContaining("node 3 has seen it at index");
-      var unused = OlderCopy.readmit(StorageOptions.DEFAULT, directory.resolve("older-" + id));
     }
+    nodes.stop(3);
 
-    nodes.add(start(member(1, "older")));
-    nodes.add(start(member(2, "older")));
-    List.of(1, 2, 3).forEach(id -> nodes.awaitKey(id, "later"));
+    var founding = new NewDirectory.Founding(new MetaStore.Identity(77, 1), 9, Membership.of(1));
+    Path quarantined = directory.resolve("older-1");
+    NewDirectory.recover(StorageOptions.DEFAULT, quarantined, directory.resolve("new-1"), founding);
+
+    List.of(1, 2, 3).forEach(id -> nodes.add(start(member(id, "new"))));
+    nodes.write("recovered");
+    List.of(1, 2, 3).forEach(id -> nodes.awaitKey(id, "recovered"));
   }
 
   @Test

@@ -104,7 +104,7 @@ final class SingleNodeTest {
     }
     assertThatThrownBy(first::effectiveClusterId)
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("EmbeddedEngine.located");
+        .hasMessageContaining("config() of the running node");
     assertThatThrownBy(() -> EmbeddedEngine.start(first.withClusterId(cluster + 1)))
         .isInstanceOf(StorageException.ForeignIdentity.class);
   }

@@ -462,16 +462,6 @@ class SettingPropertiesTest {
   }
 
   @Test
-  void aNodeWithoutAPatternStartsDespiteAnHttpPortInUse() throws IOException {
-    try (ServerSocket used = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-      started(
-          application(
-              "address=127.0.0.1:0", "monitoring.http-address=127.0.0.1:" + used.getLocalPort()),
-          node -> assertThat(node.httpAddress()).isEmpty());
-    }
-  }
-
-  @Test
   void aTemporaryNodeRunsAloneWithoutPortsWhateverIsConfigured() {
     Path production = files.resolve("production");
 

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param start the end of the log when the process started
 /// @param durable the last entry that the process has known to be both committed and synced
-/// @param readmittedAt when an operator last accepted that the disk may be an older copy; or 0
+/// @param readmittedAt when `dengine readmit` of release 0.8.0 or earlier accepted that the disk
+///     may be an older copy; or 0
 /// @param hasCaughtUp whether the process has caught up with a leader, or has led
 /// @param hasLeader whether it knows a leader now
 public record DiskProgress(

@@ -192,8 +192,9 @@ public final class OwnDisk {
       return Optional.of(
           "If its newer data directory exists, start it on that. If the other members have a"
               + " leader, move the directory aside, and start it with an empty one and with"
-              + " cluster.join set to them. Otherwise see `dengine readmit`, and \"Rolled-back"
-              + " disks\" in docs/troubleshooting.md");
+              + " cluster.join set to them. Otherwise stop all nodes, and run `dengine recover` on"
+              + " the one with the newest data; see \"Rolled-back disks\" in"
+              + " docs/troubleshooting.md");
     }
     return message.contains(EMPTY)
         ? Optional.of(

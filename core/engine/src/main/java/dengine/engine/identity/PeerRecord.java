@@ -28,12 +28,6 @@ public record PeerRecord(
     duplicates = List.copyOf(duplicates);
   }
 
-  /// Voids the marks that the peers have of this node's disk. A count would not do that, because
-  /// it is reverted with the disk.
-  public PeerRecord readmitted(long wallMillis) {
-    return new PeerRecord(Math.max(readmittedAt + 1, wallMillis), true, marks, duplicates);
-  }
-
   PeerRecord caughtUp() {
     return new PeerRecord(readmittedAt, false, marks, duplicates);
   }

@@ -36,8 +36,8 @@ public enum Rejection {
       "older-copy",
       "its data directory is an older copy of the member's. Its data is kept. Start it on the"
           + " newer directory. Without that, move this one aside and let it rejoin with an empty"
-          + " one if the cluster has a leader, and otherwise run `dengine readmit` on it. If the"
-          + " member has moved to another machine, stop this process"),
+          + " one if the cluster has a leader, and otherwise run `dengine recover` on the node"
+          + " with the newest data. If the member has moved to another machine, stop this process"),
 
   OLD_RELEASE(
       "old-release",

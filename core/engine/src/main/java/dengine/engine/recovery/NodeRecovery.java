@@ -233,7 +233,7 @@ public record NodeRecovery(
       return Raft.Bootstrap.FOUND;
     }
     String restored = members.member(self).address();
-    String address = meta.restored().isPresent() ? restored : parts.address();
+    String address = meta.restored().isEmpty() || restored.isEmpty() ? parts.address() : restored;
     TreeMap<Integer, Membership.Member> details = new TreeMap<>();
     details.put(self, new Membership.Member(address, meta.incarnation(), false, 0));
     meta.found(members.withDetails(details));

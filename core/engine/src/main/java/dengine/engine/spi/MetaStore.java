@@ -7,7 +7,8 @@ import java.util.Optional;
 /// The identity of a data directory: its cluster, its node, and the initial members. Written before
 /// the first entry. Term and vote are not here but in the log, see [LogStore#append].
 ///
-/// It also keeps the small records with which the engine's safeguards survive a restart.
+/// It also keeps the small records with which the engine's safeguards survive a restart. The engine
+/// stores all of this in the data directory, also beside an application's own log.
 public interface MetaStore {
 
   /// A node is identified by its cluster and its id, never by its address.
@@ -52,6 +53,17 @@ public interface MetaStore {
   /// @param incarnation not 0
   /// @throws StorageException if the disk operation fails, or if there is an identity already
   void establish(Identity identity, long incarnation) throws StorageException;
+
+  /// Whether a restore or a recovery has created this directory, and [#stopAwaitingMembers] has not
+  /// been called since. False by default.
+  default boolean awaitsMembers() {
+    return false;
+  }
+
+  /// Durably records that the other members have joined a restored node, or that it has none.
+  ///
+  /// @throws StorageException if the disk operation fails
+  default void stopAwaitingMembers() throws StorageException {}
 
   /// The members of the new cluster if this directory was restored from a backup and that cluster
   /// has not been bootstrapped yet. Otherwise empty, which is the default.

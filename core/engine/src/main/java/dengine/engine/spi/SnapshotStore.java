@@ -116,13 +116,6 @@ public interface SnapshotStore {
     void close() throws StorageException;
   }
 
-  /// Copies the part of a state that belongs in a backup.
-  @FunctionalInterface
-  interface StateFilter {
-    /// Reads `from` to its end. Closes neither stream.
-    void copy(InputStream from, OutputStream to) throws IOException;
-  }
-
   /// An open snapshot.
   interface Reading extends AutoCloseable {
 
@@ -165,28 +158,10 @@ public interface SnapshotStore {
     ///     offset
     InputStream stream() throws IOException;
 
-    /// A range of [#stream], which need not be verified. The default reads the stream up to that
-    /// range. The engine itself no longer calls this.
-    default byte[] readState(long offset, int length) throws IOException {
-      try (InputStream state = stream()) {
-        state.skipNBytes(offset);
-        return state.readNBytes(length);
-      }
-    }
-
-    /// Writes a backup: this snapshot's file, with its [#stream] passed through the filter. The
-    /// filter removes what a backup must not disclose, such as deleted values and the secret that
-    /// signs tokens.
+    /// The length of a backup; empty (the default) if only writing one can tell.
     ///
-    /// @param out not closed
-    /// @return a description of the written file
-    /// @throws IOException only if `out` throws it
-    Snapshot export(OutputStream out, StateFilter filter) throws IOException;
-
-    /// The length of a backup of [#parts]; empty (the default) if only [#export] can tell.
-    ///
-    /// @param stateBytes the length of the filtered state, if it is known; otherwise the converter
-    ///     of the parts is asked
+    /// @param stateBytes the length of the filtered state of [#parts], if it is known; otherwise
+    ///     their converter is asked. A single file is taken to lose nothing to the filter
     /// @hidden
     @ApiStatus.Internal
     @SuppressWarnings({"exports", "InvalidBlockTag"})

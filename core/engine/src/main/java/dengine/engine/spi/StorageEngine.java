@@ -1,6 +1,7 @@
 package dengine.engine.spi;
 
-/// A node's data directory: its log, its snapshots and its identity.
+/// All storage of a node: its log, its snapshots and its identity. An application that brings its
+/// own storage implements only [LogStore], and optionally [SnapshotStore].
 public interface StorageEngine extends AutoCloseable {
 
   /// The log. The same object each time.

@@ -169,9 +169,9 @@ public sealed class StorageException extends RuntimeException {
               + wanted
               + ": check the configured data directory, node id and cluster"
               + (found.nodeId() == wanted.nodeId()
-                  ? "; if you restored or recovered this directory, set cluster.cluster_id = \""
+                  ? "; if this is the right directory, set cluster.cluster_id = \""
                       + Long.toHexString(found.clusterId())
-                      + "\"; if you restored only other members, restore this one too"
+                      + "\""
                   : ""));
     }
   }

@@ -216,7 +216,7 @@ final class OlderCopyTest implements PeerGate.Host {
 
   @Test
   void aReadmissionExcusesLostEntriesOnlyUntilTheNodeHasCaughtUp() {
-    gate = gate(THREE, at(50), PeerRecord.EMPTY.readmitted(STARTED));
+    gate = gate(THREE, at(50), new PeerRecord(STARTED, true, List.of(), List.of()));
     gate.advanced(at(50), false, true);
     assertThat(gate.record().awaitsLeader()).isTrue();
 

@@ -9,7 +9,9 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// A snapshot that is one file, as every backup is.
@@ -18,7 +20,6 @@ final class SingleFileSnapshot implements StoredSnapshot {
   private final Disk.File file;
   private final Path path;
   private final SnapshotHeader header;
-  private final int headerBytes;
   private final Snapshot snapshot;
   private final Consumer<StoredSnapshot> onClose;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -29,7 +30,6 @@ final class SingleFileSnapshot implements StoredSnapshot {
     this.file = file;
     this.path = path;
     this.header = header;
-    this.headerBytes = header.encode().length;
     this.snapshot = footer().snapshot(header);
     this.onClose = onClose;
   }
@@ -79,20 +79,8 @@ final class SingleFileSnapshot implements StoredSnapshot {
   }
 
   @Override
-  public byte[] readState(long offset, int length) {
-    ByteBuffer state = ByteBuffer.allocate(length);
-    while (state.hasRemaining()) {
-      long at = offset + state.position();
-      long block = at / SnapshotInputStream.BLOCK_BYTES;
-      long inBlock = (block + 1) * SnapshotInputStream.BLOCK_BYTES - at;
-      long inFile = headerBytes + (block + 1) * SnapshotInputStream.OVERHEAD_BYTES + at;
-      byte[] part = read(inFile, (int) Math.min(inBlock, state.remaining()));
-      if (part.length == 0) {
-        throw new StorageException.Corrupt(path, inFile, "the snapshot is truncated");
-      }
-      state.put(part);
-    }
-    return state.array();
+  public OptionalLong backupBytes(OptionalLong stateBytes, BooleanSupplier cancelled) {
+    return OptionalLong.of(snapshot.bytes());
   }
 
   @Override

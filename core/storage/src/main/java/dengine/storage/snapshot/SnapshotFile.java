@@ -8,7 +8,6 @@ import dengine.storage.file.Disk;
 import dengine.storage.file.DiskErrors;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -62,20 +61,6 @@ public final class SnapshotFile implements SnapshotStore.Reading {
   @Override
   public InputStream stream() throws IOException {
     return stored.stream();
-  }
-
-  @Override
-  public byte[] readState(long offset, int length) {
-    try {
-      return stored.readState(offset, length);
-    } catch (IOException e) {
-      throw DiskErrors.of("read", stored.path(), 0, e);
-    }
-  }
-
-  @Override
-  public Snapshot export(OutputStream out, SnapshotStore.StateFilter filter) throws IOException {
-    return stored.export(out, filter);
   }
 
   /// Verifies the whole snapshot.

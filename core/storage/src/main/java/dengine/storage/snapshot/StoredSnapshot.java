@@ -2,15 +2,10 @@ package dengine.storage.snapshot;
 
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotStore;
-import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StorageException;
 import dengine.storage.file.Disk;
 import dengine.storage.file.DiskErrors;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
@@ -54,28 +49,4 @@ public interface StoredSnapshot extends SnapshotStore.Reading {
 
   /// The snapshot's file, or its manifest.
   Path path();
-
-  /// Writes a single file, whatever this snapshot consists of.
-  @Override
-  default Snapshot export(OutputStream out, SnapshotStore.StateFilter filter) throws IOException {
-    try (InputStream state = stream()) {
-      var copy =
-          new SnapshotOutputStream(
-              header().withParts(false), bytes -> append(bytes, out), () -> {});
-      filter.copy(state, copy);
-      return copy.finish();
-    } catch (UncheckedIOException ofDestination) {
-      throw ofDestination.getCause();
-    } catch (IOException e) {
-      throw DiskErrors.of("read", path(), 0, e);
-    }
-  }
-
-  private static void append(ByteBuffer bytes, OutputStream out) {
-    try {
-      out.write(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
 }

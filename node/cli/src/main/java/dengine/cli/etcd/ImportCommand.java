@@ -41,9 +41,9 @@ import picocli.CommandLine.Parameters;
       "Import keys from a file that 'dengine export' or 'etcdctl snapshot save' wrote.",
       "The JSON output of 'etcdctl get' works too. That of 'dengine scan' and 'dengine get' needs"
           + " --no-ttl.",
-      "With --dir and an etcd snapshot, create the data directory of a node for a new cluster, as"
-          + " 'snapshot restore' does. Keys keep their revisions, and new revisions and fencing"
-          + " tokens continue above etcd's. Use this to replace an etcd cluster.",
+      "With --dir and an etcd snapshot, create the data directory of the first node of a new"
+          + " cluster, as 'snapshot restore' does. Keys keep their revisions, and new revisions"
+          + " and fencing tokens continue above etcd's. Use this to replace an etcd cluster.",
       "Without --dir, copy the keys into a running cluster, where they get new"
           + " revisions. Either way, locks keep their order and leases restart with their"
           + " full TTL.",
@@ -175,8 +175,8 @@ public final class ImportCommand extends ClusterCommand {
   }
 
   private Map<String, @Nullable Object> create(NewMemberOptions options, EtcdSnapshot snapshot) {
-    NewDirectory.Founding founding = options.founding(gap);
-    long skipped = gap.after(snapshot.revision(), founding, false, Instant.now());
+    NewDirectory.Founding founding = options.founding(context);
+    long skipped = gap.after(snapshot.revision(), Instant.now());
     ImportedState state =
         new ImportedState(snapshot, protection.passwordFor(snapshot, context), skipped);
     Map<String, @Nullable Object> facts =

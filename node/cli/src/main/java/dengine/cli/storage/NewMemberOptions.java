@@ -5,24 +5,21 @@ import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Json;
-import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageException;
-import dengine.raft.Membership;
 import dengine.server.config.ClusterMember;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ServerConfig;
 import dengine.storage.NewDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// The options that describe one member of a new cluster whose data directory a command writes.
+/// The options that describe the first node of a new cluster, whose data directory a command
+/// writes.
 public final class NewMemberOptions {
 
   @Option(
@@ -32,24 +29,19 @@ public final class NewMemberOptions {
       description = "The new data directory; must not contain the files of a node.")
   Path directory = Path.of("");
 
-  @Option(names = "--node-id", paramLabel = "N", description = "The node's id. Default: 1.")
-  int nodeId = 1;
+  @Option(
+      names = "--node-id",
+      paramLabel = "N",
+      description = "The node's id. Default: the one in --members or in the configuration, or 1.")
+  @Nullable Integer nodeId;
 
   @Option(
       names = "--members",
-      required = true,
-      paramLabel = "ID=HOST:PORT[,...]",
-      description = "All members of the new cluster.")
-  String members = "";
-
-  @Option(
-      names = "--cluster-id",
-      paramLabel = "HEX",
+      paramLabel = "ID=HOST:PORT",
       description =
-          "The new cluster's id, which must not have been used before. Several members need an"
-              + " id from 'dengine snapshot cluster-id' that is less than 24 hours old. "
-              + "Default for a single member: a random id.")
-  @Nullable String clusterId;
+          "Another address for the node, as in a restore drill. Only one member is permitted."
+              + " Default: the address in its settings.")
+  @Nullable String members;
 
   @Option(
       names = {"-c", "--config"},
@@ -69,34 +61,24 @@ public final class NewMemberOptions {
       BiConsumer<Path, NewDirectory.Founding> writer) {
     var start = new StartInstructions(context, config, directory, founding, settings);
     writer.accept(directory, founding);
+    NewCluster.reportNextSteps(context, directory, founding);
     Map<String, @Nullable Object> facts = describe(founding);
     facts.put("start_with", start.withSeparateBackups().report());
     return facts;
   }
 
   /// Checks the options, and returns the node and cluster that they describe.
-  public NewDirectory.Founding founding(RevisionGap gap) {
-    List<ClusterMember> all = parseMembers();
-    if (clusterId == null && all.size() > 1) {
-      throw CommandException.usage(
-          "--cluster-id is required with several members; "
-              + RestoreTime.suggestion(Instant.now()));
+  public NewDirectory.Founding founding(CommandContext context) {
+    if (nodeId != null && nodeId < 1) {
+      throw CommandException.usage("--node-id " + nodeId + ": permitted: 1 or more");
     }
-    long cluster = clusterId == null ? NewCluster.randomId() : parseClusterId(clusterId);
-    TreeMap<Integer, Membership.Member> details = new TreeMap<>();
-    all.forEach(
-        member ->
-            details.put(
-                member.id(), new Membership.Member(member.address().toString(), 0, false, 0)));
-    Membership membership = Membership.of(details.keySet()).withDetails(details);
     PathCheck.toBeMade(directory);
-    var founding =
-        new NewDirectory.Founding(
-            new MetaStore.Identity(cluster, nodeId), NewCluster.randomId(), membership);
-    if (!gap.isOff()) {
-      UsedClusterIds.rejectIfInDirectories(directory, founding);
+    if (members == null) {
+      return NewCluster.founding(
+          nodeId == null ? StartInstructions.configuredId(context, config) : nodeId, "");
     }
-    return founding;
+    ClusterMember only = parseMember(members);
+    return NewCluster.founding(only.id(), only.address().toString());
   }
 
   /// The error for a restore into a directory that is not empty. Without a node's identity, the
@@ -119,41 +101,31 @@ public final class NewMemberOptions {
         "dir",
         directory.toString(),
         "node_id",
-        nodeId,
+        founding.owner().nodeId(),
         "cluster_id",
         Long.toHexString(founding.owner().clusterId()));
   }
 
-  /// The members of the new cluster, all of them voters.
-  private List<ClusterMember> parseMembers() {
+  private ClusterMember parseMember(String list) {
+    String first = list.strip().replaceFirst("(?s)\\D.*", "");
+    String id = nodeId != null ? nodeId.toString() : first.isEmpty() ? "1" : first;
     List<ClusterMember> parsed;
     try {
       parsed =
           ServerConfig.builder()
-              .set("cluster.node_id", Integer.toString(nodeId))
-              .set("cluster.initial_cluster", members, "--members")
+              .set("cluster.node_id", id, "--node-id")
+              .set("cluster.initial_cluster", list, "--members")
               .build()
               .members();
     } catch (ConfigException e) {
       throw CommandException.usage(String.valueOf(e.getMessage()));
     }
-    if (parsed.stream().anyMatch(ClusterMember::learner)) {
+    if (parsed.size() > 1) {
       throw CommandException.usage(
-          "--members " + members + ": add learners later, when the cluster is running");
+          "--members lists several members, but only one node gets the data; nothing was done."
+              + " Omit --members, and run this command for the first member only. Start it with its"
+              + " usual settings, and the others with empty data directories");
     }
-    return parsed;
-  }
-
-  private static long parseClusterId(String hex) {
-    try {
-      long id = Long.parseUnsignedLong(hex, 16);
-      if (id != 0) {
-        return id;
-      }
-    } catch (NumberFormatException e) {
-      // Reported below, like 0.
-    }
-    throw CommandException.usage(
-        "--cluster-id " + hex + ": permitted: 1 to 16 hexadecimal digits, not all 0");
+    return parsed.getFirst();
   }
 }

@@ -7,9 +7,7 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.OutputOption;
 import dengine.engine.spi.MemoryBudget;
-import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageException;
-import dengine.raft.Membership;
 import dengine.storage.NewDirectory;
 import dengine.storage.OfflineDirectory;
 import dengine.storage.file.Disk;
@@ -29,8 +27,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "recover",
     description = {
-      "Create a new single-node cluster from a surviving node, after the old cluster"
-          + " has permanently lost its quorum.",
+      "Create the first node of a new cluster from a surviving node, after the old cluster has"
+          + " permanently lost its quorum, or its disks were reverted. The other members join it"
+          + " with empty data directories.",
       "Without --accept-data-loss, only show the survivor's data. Compare all survivors first and"
           + " choose the one whose last entry has the highest term; among equal terms, the highest"
           + " index."
@@ -89,7 +88,7 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
     PathCheck.directory(survivor, "data directory");
     PathCheck.toBeMade(target);
     try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), survivor)) {
-      opened.requireTrusted();
+      opened.requireRecoverable();
       nodeId = opened.inspect().owner().nodeId();
       facts = LogCommand.describe(opened.inspect());
       LogCommand.warn(opened.inspect(), context);
@@ -109,11 +108,12 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
               + " cluster. If a majority cannot be brought back, rerun with --accept-data-loss");
       return ExitCode.NEGATIVE;
     }
-    NewDirectory.Founding founding = founding(nodeId, where);
+    NewDirectory.Founding founding = NewCluster.founding(nodeId, where);
     Optional<StartInstructions> start =
         store.map(_ -> new StartInstructions(context, config, target, founding, List.of()));
     Optional<StorageException> unfenced = recover(applied, revision, founding);
     services.report(context);
+    NewCluster.reportNextSteps(context, target, founding);
     facts.put("new_dir", target.toString());
     facts.put("new_cluster_id", Long.toHexString(founding.owner().clusterId()));
     // A directory without data gets both, because it does not show which application it belongs to.
@@ -125,15 +125,6 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
     }
     output.print(context, facts);
     return unfenced.map(this::notFenced).orElse(ExitCode.OK);
-  }
-
-  private static NewDirectory.Founding founding(int nodeId, String address) {
-    long incarnation = NewCluster.randomId();
-    return new NewDirectory.Founding(
-        new MetaStore.Identity(NewCluster.randomId(), nodeId),
-        incarnation,
-        Membership.of(nodeId)
-            .withDetails(Map.of(nodeId, new Membership.Member(address, incarnation, false, 0))));
   }
 
   /// After a crash, the newest snapshot may be ahead of the log.
@@ -159,9 +150,9 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
                 + " it cannot pause consumers, or keep log indexes and event numbers from repeating"
             : "the survivor has no data, so this command cannot keep revisions from repeating";
     String message =
-        ("%s. To accept that, pass %s. To get new numbers, then start the node without clients and"
-                + " consumers, run `dengine snapshot save`, and create the final cluster from that"
-                + " backup with `dengine snapshot restore`")
+        ("%s. To accept that, pass %s. To get new numbers, then start the cluster without clients"
+                + " and consumers, run `dengine snapshot save`, and create the final cluster from"
+                + " that backup with `dengine snapshot restore`")
             .formatted(why, hasData ? "--running --bump-revision 0" : "--bump-revision 0");
     if (accepted) {
       throw CommandException.usage("nothing was changed: " + message);
@@ -180,7 +171,7 @@ public final class RecoverCommand extends CliCommand implements Callable<Integer
         survivor,
         target,
         founding,
-        services.gapAfterStore(revision, gap, founding),
+        services.gapAfterStore(revision, gap),
         scratch -> store.get().open(scratch, MemoryBudget.wholeHeap()));
   }
 

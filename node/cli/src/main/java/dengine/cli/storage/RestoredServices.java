@@ -5,7 +5,6 @@ import dengine.cli.context.CommandException;
 import dengine.cli.context.PathCheck;
 import dengine.kv.command.StoreVersion;
 import dengine.service.fields.StoredFeed;
-import dengine.storage.NewDirectory.Founding;
 import dengine.storage.NewDirectory.Gap;
 import dengine.storage.snapshot.SnapshotFile;
 import dengine.tools.direct.CopiedFeed;
@@ -26,7 +25,7 @@ final class RestoredServices {
       names = "--running",
       description =
           "Do not pause the timers and consumers of services, although they may repeat side"
-              + " effects. Use it for all members alike.")
+              + " effects.")
   boolean runs;
 
   @Option(
@@ -42,17 +41,17 @@ final class RestoredServices {
   private boolean isBeforeUpgrade;
 
   /// How to copy a backup of any state machine.
-  Gap gapAfter(SnapshotFile backup, RevisionGap gap, Founding founding) {
+  Gap gapAfter(SnapshotFile backup, RevisionGap gap) {
     long revision = backup.snapshot().point().position().index();
     if (RevisionGap.isOfStore(backup)) {
       isBeforeUpgrade =
           backup.snapshot().point().membership().version().stateMachine() < StoreVersion.NEWEST;
-      return gapAfterStore(revision, gap, founding);
+      return gapAfterStore(revision, gap);
     }
     requireNoPause();
     Optional<StoredFeed> feed = feedIn(backup);
     feed.ifPresent(this::requireNoConsumers);
-    long skipped = gap.after(revision, founding, false, Instant.now());
+    long skipped = gap.after(revision, Instant.now());
     if (feed.isEmpty() || gap.isOff()) {
       return new Gap(skipped, InputStream::transferTo);
     }
@@ -60,11 +59,11 @@ final class RestoredServices {
   }
 
   /// How to copy the state that a key-value store has at a revision.
-  Gap gapAfterStore(long revision, RevisionGap gap, Founding founding) {
+  Gap gapAfterStore(long revision, RevisionGap gap) {
     if (runs && mustPause) {
       throw CommandException.usage("--paused cannot be used with --running");
     }
-    long skipped = gap.after(revision, founding, !runs, Instant.now());
+    long skipped = gap.after(revision, Instant.now());
     copied =
         gap.isOff()
             ? new CopiedServices(!runs)

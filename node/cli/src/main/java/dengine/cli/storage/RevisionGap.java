@@ -4,7 +4,6 @@ import dengine.cli.context.CommandException;
 import dengine.cli.context.PathCheck;
 import dengine.engine.identity.TimedIndex;
 import dengine.kv.state.StateHeader;
-import dengine.storage.NewDirectory.Founding;
 import dengine.storage.snapshot.SnapshotFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,15 +21,11 @@ public final class RevisionGap {
   /// Leaves revisions exact in languages whose numbers are doubles, even after several restores.
   private static final long MAX = 1_000_000_000_000_000L;
 
-  /// A prime. A variant moves the first revision at most 66 ms ahead of the time, which is less
-  /// than it takes to start a cluster and back it up.
-  private static final int VARIANTS = 32_749;
-
   @Option(
       names = "--bump-revision",
       paramLabel = "N",
       description =
-          "Skip at least N revisions; use the same N for all members. Revisions continue from the"
+          "Skip at least N revisions. Revisions continue from the"
               + " current time in microseconds, so this is needed only if the old ones are ahead of"
               + " the clock. 0 skips none, and revisions, fencing tokens, ids and event numbers"
               + " may then repeat.")
@@ -56,20 +51,11 @@ public final class RevisionGap {
   }
 
   /// The number of revisions to skip after the old cluster's last known one.
-  ///
-  /// Members compare their first index. It therefore also depends on the old revision and on the
-  /// options, so that members which differ in those do not form a cluster.
-  ///
-  /// @param pauses whether the services are paused
-  public long after(long revision, Founding founding, boolean pauses, Instant now) {
-    boolean isAlone = founding.members().members().size() == 1;
-    int pause = pauses && !isAlone ? 1 : 0;
+  public long after(long revision, Instant now) {
     if (isOff()) {
-      return pause;
+      return 0;
     }
-    Instant time = isAlone ? now : agreedTime(founding, now);
-    long variant = isAlone ? 0 : 2 * ((revision + atLeast()) % VARIANTS) + pause;
-    long first = ChronoUnit.MICROS.between(Instant.EPOCH, time) + variant;
+    long first = ChronoUnit.MICROS.between(Instant.EPOCH, now);
     if (first < TimedIndex.MIN) {
       throw CommandException.usage(
           "revisions continue from the current time, but the clock shows %s; set the clock"
@@ -78,23 +64,11 @@ public final class RevisionGap {
     if (first <= revision && !isExplicit()) {
       throw CommandException.usage(
           ("revisions continue from the time of the restore, %s, but the old revision %d is ahead"
-                  + " of it. Correct the clock%s; if it is right, pass --bump-revision"
+                  + " of it. Correct the clock; if it is right, pass --bump-revision"
                   + " 1000000000000, and a larger number for each further attempt")
-              .formatted(time, revision, isAlone ? "" : ", and " + RestoreTime.suggestion(now)));
+              .formatted(now, revision));
     }
-    return Math.max(first - revision, atLeast() + pause);
-  }
-
-  private static Instant agreedTime(Founding founding, Instant now) {
-    long id = founding.owner().clusterId();
-    return RestoreTime.in(id, now)
-        .orElseThrow(
-            () ->
-                CommandException.usage(
-                    ("--cluster-id %x did not come from `dengine snapshot cluster-id` in the last"
-                            + " 24 hours, so the members cannot agree on their first revision;"
-                            + " %s")
-                        .formatted(id, RestoreTime.suggestion(now))));
+    return Math.max(first - revision, atLeast());
   }
 
   /// Whether the key-value store wrote this snapshot.

@@ -41,7 +41,6 @@ import picocli.CommandLine.Parameters;
       SnapshotCommand.Verify.class,
       ChangesCommand.class,
       ReplayCommand.class,
-      SnapshotCommand.ClusterId.class,
       SnapshotCommand.Restore.class,
     })
 public final class SnapshotCommand {
@@ -185,29 +184,13 @@ public final class SnapshotCommand {
   }
 
   @Command(
-      name = "cluster-id",
-      description = {
-        "Print an id for a new cluster of several members, for 'snapshot restore' or 'import'.",
-        "The id contains the current time, from which the members' revisions continue. Use it"
-            + " within 24 hours, and for one restore only."
-      })
-  static final class ClusterId extends CliCommand implements Callable<Integer> {
-    @Override
-    public Integer call() {
-      context.out().println(Long.toHexString(RestoreTime.clusterIdAt(Instant.now())));
-      return ExitCode.OK;
-    }
-  }
-
-  @Command(
       name = "restore",
       description = {
-        "Create the data directory of a node for a new cluster from a backup.",
+        "Create the data directory of the first node of a new cluster from a backup.",
+        "Run this for one node only, and start it with its usual settings. The other members join"
+            + " it with empty data directories, and the cluster serves once a majority is running.",
         "Services are paused until 'dengine service resume'. Revisions, fencing tokens, ids and"
-            + " event numbers continue from the current time, so they do not repeat.",
-        "Run this for each node of the new cluster, with the same file, --members and --cluster-id."
-            + " The cluster serves when all its nodes are running. If a node loses its disk later,"
-            + " do not restore it again: start it with the setting cluster.join."
+            + " event numbers continue from the current time, so they do not repeat."
       })
   static final class Restore extends CliCommand implements Callable<Integer> {
     @Mixin OutputOption output = new OutputOption();
@@ -223,7 +206,7 @@ public final class SnapshotCommand {
 
     @Override
     public Integer call() {
-      NewDirectory.Founding founding = member.founding(gap);
+      NewDirectory.Founding founding = member.founding(context);
       Path directory = member.directory;
       Map<String, @Nullable Object> facts = member.describe(founding);
       file = InputFiles.of(context).seekable(file);
@@ -234,19 +217,10 @@ public final class SnapshotCommand {
             RevisionGap.isOfStore(backup)
                 ? new StartInstructions(context, member.config, directory, founding, List.of())
                 : null;
-        if (!gap.isOff()) {
-          UsedClusterIds.rejectIfInBackups(file, backup, founding);
-        }
-        NewDirectory.Gap copy = services.gapAfter(backup, gap, founding);
+        NewDirectory.Gap copy = services.gapAfter(backup, gap);
         NewDirectory.restore(StorageOptions.DEFAULT, file, directory, founding, copy);
         services.report(context);
-        if (founding.owner().clusterId() == backup.clusterId()) {
-          context.report(
-              "warning: --cluster-id is the id of the backup's own cluster, so a member that you"
-                  + " have not restored can still join and serve its old data; keep such members"
-                  + " stopped, and if the new cluster has not served requests yet, stop its nodes,"
-                  + " move their directories aside, and restore all members with another id");
-        }
+        NewCluster.reportNextSteps(context, directory, founding);
         if (start != null) {
           facts.put("start_with", start.withSeparateBackups().report());
         } else {

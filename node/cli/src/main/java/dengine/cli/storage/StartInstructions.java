@@ -59,31 +59,28 @@ final class StartInstructions {
     required.put(DATA, directory.toAbsolutePath().toString()); // for a service
     require("--node-id", NODE_ID, Integer.toString(nodeId));
     String address = founding.members().member(nodeId).address();
-    Optional<Path> file =
-        Optional.ofNullable(config)
-            .map(InputFiles.of(context)::expand)
-            .or(() -> fileNamedIn(context.environment()));
-    boolean followsPattern = followsPattern(file, nodeId, address);
-    if (followsPattern) {
-      required.remove(NODE_ID); // the members share one configuration
+    Optional<Path> file = fileOf(context, config);
+    boolean followsSettings = address.isEmpty() || isConfiguredMember(file, nodeId, address);
+    if (followsSettings) {
+      required.remove(NODE_ID); // the members may share one configuration
     } else {
       require("--initial-cluster", "cluster.initial_cluster", LogCommand.text(founding.members()));
+      require("--set", "cluster.cluster_id", Long.toHexString(founding.owner().clusterId()));
     }
-    require("--set", "cluster.cluster_id", Long.toHexString(founding.owner().clusterId()));
     for (String setting : settings) {
       String[] parts = setting.split("=", 2);
       require("--set", parts[0], parts[1]);
     }
-    boolean listens = followsPattern;
+    boolean listens = followsSettings;
     try {
       ServerConfig configured = load(file, nodeId);
-      HostPort member = HostPort.parse(address);
+      HostPort member = address.isEmpty() ? addressIn(configured) : HostPort.parse(address);
       otherNode =
           replaces(configured, member) || isConfiguredAddress(file, nodeId, member)
               ? null
               : configured;
       if (file.isPresent()) {
-        listens = followsPattern || listensAt(configured, member);
+        listens = followsSettings || listensAt(configured, member);
         arguments.addAll(1, List.of("--config", file.get().toString()));
         hasFile = true;
       }
@@ -130,8 +127,8 @@ final class StartInstructions {
   String report() {
     if (!hasFile) {
       context.report(
-          "warning: start_with has no configuration file, so it does not enable TLS; if the node"
-              + " has one, add --config FILE");
+          "warning: start_with has no configuration file, so it starts a cluster of one node"
+              + " without TLS; if the node has a file, add --config FILE");
     }
     context.report(
         "if a service such as systemd starts the node, its user must own the new directory, and"
@@ -154,21 +151,44 @@ final class StartInstructions {
     return builder.build();
   }
 
+  private static Optional<Path> fileOf(CommandContext context, @Nullable Path config) {
+    return Optional.ofNullable(config)
+        .map(InputFiles.of(context)::expand)
+        .or(() -> fileNamedIn(context.environment()));
+  }
+
   private ServerConfigBuilder builder(Optional<Path> file) {
+    return builder(context, file);
+  }
+
+  private static ServerConfigBuilder builder(CommandContext context, Optional<Path> file) {
     ServerConfigBuilder builder = ServerConfig.builder().environment(context.environment());
     file.map(InputFiles.of(context)::seekable).ifPresent(builder::file);
     return builder;
   }
 
-  /// Whether `cluster.member_pattern` gives the node its address in the new cluster.
-  private boolean followsPattern(Optional<Path> file, int nodeId, String address) {
+  /// The node id in the configuration; 1 if it has none, or cannot be read here.
+  static int configuredId(CommandContext context, @Nullable Path config) {
     try {
-      return builder(file)
-          .set(NODE_ID, Integer.toString(nodeId))
-          .build()
-          .memberPattern()
-          .filter(pattern -> pattern.addressOf(nodeId).toString().equals(address))
-          .isPresent();
+      return builder(context, fileOf(context, config)).build().nodeId();
+    } catch (ConfigException reportedLater) {
+      return 1;
+    }
+  }
+
+  private static HostPort addressIn(ServerConfig config) {
+    return config.members().stream()
+        .filter(member -> member.id() == config.nodeId())
+        .findFirst()
+        .orElseThrow()
+        .address();
+  }
+
+  /// Whether the configuration makes the node one of several members, with this address.
+  private boolean isConfiguredMember(Optional<Path> file, int nodeId, String address) {
+    try {
+      ServerConfig config = builder(file).set(NODE_ID, Integer.toString(nodeId)).build();
+      return config.initialMembers().size() > 1 && addressIn(config).toString().equals(address);
     } catch (ConfigException reportedLater) {
       return false;
     }

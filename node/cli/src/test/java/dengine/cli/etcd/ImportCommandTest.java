@@ -24,12 +24,9 @@ import dengine.proto.etcd.LeaseGrpc;
 import dengine.proto.etcd.MaintenanceGrpc;
 import dengine.proto.etcd.PutRequest;
 import dengine.proto.etcd.SnapshotRequest;
-import dengine.raft.SnapshotPoint;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.HostPort;
 import dengine.server.config.ServerConfig;
-import dengine.storage.OfflineDirectory;
-import dengine.storage.file.Disk;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -145,8 +142,7 @@ final class ImportCommandTest {
   void aNewClusterKeepsEtcdsRevisionsAndContinuesAboveThem() throws IOException {
     Path made = importInto("made");
 
-    try (EmbeddedEngine engine =
-        EmbeddedEngine.start(EngineConfig.of(made).withClusterId(0x5eed))) {
+    try (EmbeddedEngine engine = EmbeddedEngine.start(EngineConfig.of(made))) {
       EtcdSnapshot source = EtcdSnapshot.open(snapshot, _ -> true);
       engine.waitReady(Duration.ofSeconds(30));
       Client client = engine.client().withDeadline(LONG);
@@ -163,17 +159,6 @@ final class ImportCommandTest {
           .containsExactly(Bytes.of("leased/1"), Bytes.of("leased/2"));
       assertThat(client.put("new", "1")).isGreaterThan(1_000_000_000_000L + 430);
     }
-  }
-
-  /// Initial members compare the position and the time at which they start.
-  @Test
-  void membersStartAtTheSamePointOnlyIfTheyImportedTheSameKeys() {
-    assertThat(shell.run("snapshot", "cluster-id")).isZero();
-    String id = shell.out.strip();
-    SnapshotPoint first = start(importMember("first", id));
-
-    assertThat(start(importMember("same", id))).isEqualTo(first);
-    assertThat(start(importMember("part", id, "--prefix=many/")).time()).isNotEqualTo(first.time());
   }
 
   @Test
@@ -195,32 +180,11 @@ final class ImportCommandTest {
   }
 
   private Path importInto(String name, String... options) {
-    return importInto(name, "1=127.0.0.1:9081", "5eed", List.of(options));
-  }
-
-  private Path importMember(String name, String id, String... options) {
-    return importInto(name, "1=127.0.0.1:9081,2=127.0.0.1:9082", id, List.of(options));
-  }
-
-  private Path importInto(String name, String members, String id, List<String> options) {
     Path made = tempDir.resolve(name);
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                "import",
-                snapshot.toString(),
-                "--dir=" + made,
-                "--members=" + members,
-                "--cluster-id=" + id));
-    command.addAll(options);
+    List<String> command = new ArrayList<>(List.of("import", snapshot.toString(), "--dir=" + made));
+    command.addAll(List.of(options));
     assertThat(shell.run(command.toArray(String[]::new))).as(shell.err).isZero();
     return made;
-  }
-
-  private static SnapshotPoint start(Path directory) {
-    try (OfflineDirectory made = OfflineDirectory.open(Disk.system(), directory)) {
-      return made.inspect().snapshots().getFirst().point();
-    }
   }
 
   @Test

@@ -8,16 +8,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dengine.api.RateLimitedException;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedService;
-import dengine.fixtures.TestPorts;
 import dengine.kv.access.ForwardingStore;
 import dengine.kv.command.StoreVersion;
 import dengine.kv.memory.KvStore;
 import dengine.server.config.ServerConfig;
-import dengine.server.config.ServerConfigBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -198,39 +195,6 @@ final class PauseTest {
       assertThat(post.run("service", "pause", "post")).isEqualTo(3);
       assertThat(post.shell.err).contains(DATA_TOOLS);
     }
-  }
-
-  @Test
-  @Tag("medium")
-  void membersFormNoClusterIfOnlySomeWereRestoredPaused() {
-    Post post = new Post(directory);
-    try (var engine = post.start("production")) {
-      engine.service(Post.SERVICE).submit(new Post.Send("pending"));
-      post.backUp();
-    }
-    String other = TestPorts.address();
-    String members = "1=" + post.address + ",2=" + other;
-    assertThat(post.shell.run("snapshot", "cluster-id")).isZero();
-    String id = post.shell.out.strip();
-    assertThat(post.restoreMember("n1", members, "--cluster-id=" + id)).isZero();
-    assertThat(post.restoreMember("n2", members, "--cluster-id=" + id, "--node-id=2", "--running"))
-        .isZero();
-    var second = post.config("n2").set("cluster.node_id", "2").set("cluster.listen_address", other);
-
-    assertThatThrownBy(
-            () -> {
-              try (var one = member(post.config("n1"), members, id);
-                  var two = member(second, members, id)) {
-                CompletableFuture.anyOf(one.terminated(), two.terminated()).get();
-              }
-            })
-        .hasStackTraceContaining("with the same options");
-  }
-
-  private static EmbeddedEngine member(ServerConfigBuilder config, String members, String id) {
-    return EmbeddedEngine.builder(
-            config.set("cluster.initial_cluster", members).set("cluster.cluster_id", id).build())
-        .start();
   }
 
   @Test

@@ -105,12 +105,12 @@ final class Post {
   }
 
   int restore(String data, String... options) {
-    return restoreMember(data, "1=" + address, options);
-  }
-
-  int restoreMember(String data, String members, String... options) {
     String[] command = {
-      "snapshot", "restore", path("backup" + backups), "--dir=" + path(data), "--members=" + members
+      "snapshot",
+      "restore",
+      path("backup" + backups),
+      "--dir=" + path(data),
+      "--members=1=" + address
     };
     return shell.run(with(command, options));
   }

@@ -180,7 +180,7 @@ final class FileCommandsTest {
     assertThat(shell.run(config)).as(shell.err).isZero();
     assertThat(shell.out)
         .containsPattern("cluster.listen_address +\"127.0.0.1:9081\" +--listen")
-        .containsPattern("cluster.cluster_id +\"c0ffee\"");
+        .containsPattern("cluster.cluster_id +\"[0-9a-f]+\"");
   }
 
   @Test
@@ -193,9 +193,7 @@ final class FileCommandsTest {
     assertThat(restore(tempDir.resolve("new"))).isZero();
 
     assertThat(shell.out).contains("--config").doesNotContain("--initial-cluster", "--listen");
-    assertThat(shell.err)
-        .contains("cluster.cluster_id=c0ffee")
-        .doesNotContain("node_id", "warning");
+    assertThat(shell.err).contains("usual settings").doesNotContain("_id", "warning");
   }
 
   @Test
@@ -219,14 +217,14 @@ final class FileCommandsTest {
     assertThat(restore(tempDir.resolve("new"))).isZero();
 
     assertThat(shell.out).contains("server --config '" + file + "'").doesNotContain("--listen");
-    assertThat(shell.err).contains("cluster.cluster_id=c0ffee").doesNotContain("warning");
+    assertThat(shell.err).contains("cluster.cluster_id=").doesNotContain("warning");
   }
 
   @Test
   void aStartCommandWithoutAConfigurationFileComesWithAWarning() {
     assertThat(restore(tempDir.resolve("new"))).isZero();
 
-    assertThat(shell.err).contains("does not enable TLS", "--config");
+    assertThat(shell.err).contains("one node without TLS", "--config");
   }
 
   @Test
@@ -302,9 +300,7 @@ final class FileCommandsTest {
             "--dir",
             directory.toString(),
             "--members",
-            "1=127.0.0.1:9081",
-            "--cluster-id",
-            "c0ffee");
+            "1=127.0.0.1:9081");
     return shell.run(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
   }
 
@@ -319,24 +315,12 @@ final class FileCommandsTest {
 
     assertThat(restore(restored)).isZero();
 
-    assertThat(shell.out).contains("c0ffee", "dengine server --dir");
-    try (EmbeddedEngine engine =
-        EmbeddedEngine.start(EngineConfig.of(restored).withClusterId(0xc0ffee))) {
+    assertThat(shell.out).contains("dengine server --dir");
+    try (EmbeddedEngine engine = EmbeddedEngine.start(EngineConfig.of(restored))) {
       engine.waitReady(LONG);
       assertThat(engine.client().get("greeting")).isPresent();
       assertThat(engine.client().get("after")).isEmpty();
     }
-    assertThat(
-            shell.run(
-                "snapshot",
-                "restore",
-                backup.toString(),
-                "--dir",
-                restored.toString(),
-                "--members",
-                "1=a:1,2=b:1"))
-        .isEqualTo(2);
-    assertThat(shell.err).contains("--cluster-id is required with several members");
   }
 
   @Test

@@ -308,26 +308,6 @@ final class ReplayCommandTest {
     assertThat(shell.err).contains("restored.snap is of another cluster", "closest earlier moment");
   }
 
-  @ParameterizedTest
-  @CsvSource({"0, true", "1, false"})
-  void aRestoreWarnsIfItReusesTheClusterIdOfItsBackup(long offset, boolean warns) {
-    String id = "--cluster-id=" + Long.toHexString(ArchivedNode.CLUSTER + offset);
-    String directory = "--dir=" + results.resolve("data");
-
-    int code =
-        shell.run(
-            "snapshot",
-            "restore",
-            node.backup + "",
-            directory,
-            "--members=1=a.test:1",
-            "--bump-revision=0",
-            id);
-
-    assertThat(code).as(shell.err).isZero();
-    assertThat(shell.err.contains("is the id of the backup's own cluster")).isEqualTo(warns);
-  }
-
   @Test
   void undatedRevisionsAreExplained() throws IOException {
     node.add(3600, put("k", "6"), put("k", "7"));

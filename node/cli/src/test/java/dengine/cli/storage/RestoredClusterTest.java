@@ -6,11 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dengine.api.Bytes;
 import dengine.api.Client;
-import dengine.api.ClusterMember;
-import dengine.api.ClusterMembership;
 import dengine.api.CompactedException;
 import dengine.api.KeyValue;
-import dengine.api.ReadPolicy;
 import dengine.api.WatchOptions;
 import dengine.cli.Shell;
 import dengine.embedded.EmbeddedEngine;
@@ -31,25 +28,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Restores a backup to a cluster of three nodes, as described in docs/backup-and-recovery.md.
+/// The revisions and terms of a restored cluster.
 @Timeout(120)
 final class RestoredClusterTest {
 
@@ -57,49 +45,12 @@ final class RestoredClusterTest {
 
   @TempDir Path tempDir;
   private final Shell shell = new Shell();
-  private long clusterId = RestoreTime.clusterIdAt(Instant.now());
   private final Map<Integer, EmbeddedEngine> engines = new TreeMap<>();
-  private final List<MemberAddress> members =
-      IntStream.rangeClosed(1, 3)
-          .mapToObj(id -> MemberAddress.voter(id, TestPorts.address()))
-          .toList();
+  private final List<MemberAddress> members = List.of(MemberAddress.voter(1, TestPorts.address()));
 
   @AfterEach
   void stop() {
     engines.values().forEach(EmbeddedEngine::close);
-  }
-
-  @Test
-  @Tag("slow")
-  void aNodeRestoredASecondTimeIsALearnerFirst() throws Exception {
-    // given: a restored cluster that has moved on, and n3's disk is lost
-    Path backup = backup();
-    for (int id = 1; id <= 3; id++) {
-      restore(backup, id, "c" + id);
-      start(id, "c" + id);
-    }
-    assertThat(engines.get(leader()).client().withDeadline(LONG).get("greeting")).isPresent();
-    stop(3);
-    EmbeddedEngine leader = engines.get(leader());
-    BlockingQueue<ClusterMembership> memberships = new LinkedBlockingQueue<>();
-    var _ = leader.admin().watchMembership(memberships::add);
-    ClusterMembership before = next(memberships, now -> true);
-    assertThat(before.members()).extracting(ClusterMember::incarnation).doesNotContain(0L);
-    long revision = leader.client().withDeadline(LONG).put("after", "the restore");
-
-    // when: the backup is restored once more
-    restore(backup, 3, "elsewhere/c3-again");
-    start(3, "elsewhere/c3-again");
-
-    // then: it is a learner before it is a voter again
-    long lost = incarnation(before);
-    var _ = next(memberships, now -> standing(now) == ClusterMember.Standing.LEARNER);
-    ClusterMembership after =
-        next(memberships, now -> standing(now) == ClusterMember.Standing.VOTER && !now.isJoint());
-    assertThat(incarnation(after)).isNotEqualTo(lost).isNotZero();
-    EmbeddedEngine third = engines.get(3);
-    Awaitility.await().until(() -> third.node().appliedIndex() >= revision);
-    assertThat(third.client().get(Bytes.of("after"), ReadPolicy.EVENTUAL)).isPresent();
   }
 
   @Test
@@ -155,52 +106,6 @@ final class RestoredClusterTest {
   }
 
   @Test
-  @Tag("medium")
-  void severalMembersCannotReuseTheIdOfTheBackupsCluster() throws Exception {
-    Path backup = backup();
-    for (int id = 1; id <= 3; id++) {
-      restore(backup, id, "c" + id);
-      start(id, "c" + id);
-    }
-    try (OutputStream out = Files.newOutputStream(backup)) {
-      var admin = engines.get(leader()).admin().withDeadline(LONG);
-      var _ = admin.createSnapshot();
-      var _ = admin.saveSnapshot(out);
-    }
-
-    assertThatThrownBy(() -> restore(backup, 1, "elsewhere/data"))
-        .hasMessageContainingAll("the backup's own cluster", "for example");
-  }
-
-  @Test
-  @Tag("medium")
-  void anIdIsRejectedOnceItsClusterHasFormed() throws Exception {
-    Path backup = backup();
-    Files.writeString(tempDir.resolve("junk.snap"), "junk");
-    restore(backup, 1, "failed-attempt");
-    start(1, "failed-attempt");
-    stop(1);
-    for (int id = 1; id <= 3; id++) {
-      restore(backup, id, "c" + id);
-      start(id, "c" + id);
-    }
-    Path backups = Files.createDirectory(tempDir.resolve("backups"));
-    try (OutputStream out = Files.newOutputStream(backups.resolve("later.snap"))) {
-      var _ = engines.get(leader()).admin().withDeadline(LONG).saveSnapshot(out);
-    }
-    Path copy = Files.copy(backup, backups.resolve("earlier.snap"));
-
-    assertThatThrownBy(() -> restore(backup, 1, "again"))
-        .hasMessageContainingAll("used before, by the cluster of " + tempDir, "for example");
-    assertThatThrownBy(() -> restore(copy, 1, "elsewhere/data"))
-        .hasMessageContainingAll("used before", "later.snap");
-    assertThat(tempDir.resolve("again")).doesNotExist();
-    restore(copy, 1, "again", "--bump-revision=0");
-    clusterId = RestoreTime.clusterIdAt(Instant.now());
-    restore(copy, 1, "with-a-new-id");
-  }
-
-  @Test
   void aTermThatIsNotBehindTheClockRisesByOne() throws Exception {
     Path backup = backup();
     restoreAlone(backup);
@@ -211,8 +116,6 @@ final class RestoredClusterTest {
     stop(1);
     Files.move(tempDir.resolve("alone"), tempDir.resolve("first"));
 
-    assertThat(shell.run(restoreAloneCommand(backup))).isEqualTo(2);
-    assertThat(shell.err).contains("the backup's own cluster", "omit --cluster-id");
     restoreAlone(backup, "--bump-revision=0");
 
     // The election adds another one.
@@ -240,21 +143,15 @@ final class RestoredClusterTest {
 
   private Client restoreAlone(Path backup, String... options) {
     assertThat(shell.run(restoreAloneCommand(backup, options))).as(shell.err).isZero();
-    EngineConfig config = EngineConfig.of(1, members.subList(0, 1), tempDir.resolve("alone"));
-    engines.put(1, EmbeddedEngine.start(config.withClusterId(0x5eed)));
+    EngineConfig config = EngineConfig.of(1, members, tempDir.resolve("alone"));
+    engines.put(1, EmbeddedEngine.start(config));
     engines.get(1).waitReady(LONG);
     return engines.get(1).client().withDeadline(LONG);
   }
 
   private String[] restoreAloneCommand(Path backup, String... options) {
     Stream<String> command =
-        Stream.of(
-            "snapshot",
-            "restore",
-            backup.toString(),
-            "--dir=" + tempDir.resolve("alone"),
-            "--members=1=" + members.getFirst().address(),
-            "--cluster-id=5eed");
+        Stream.of("snapshot", "restore", backup.toString(), "--dir=" + tempDir.resolve("alone"));
     return Stream.concat(command, Stream.of(options)).toArray(String[]::new);
   }
 
@@ -270,65 +167,7 @@ final class RestoredClusterTest {
     return backup;
   }
 
-  private void restore(Path backup, int id, String directory, String... options) {
-    String all =
-        members.stream()
-            .map(member -> member.id() + "=" + member.address())
-            .collect(Collectors.joining(","));
-    String[] command = {
-      "snapshot",
-      "restore",
-      backup.toString(),
-      "--dir",
-      tempDir.resolve(directory).toString(),
-      "--node-id",
-      Integer.toString(id),
-      "--members",
-      all,
-      "--cluster-id",
-      Long.toHexString(clusterId)
-    };
-    String[] words = Stream.concat(Stream.of(command), Stream.of(options)).toArray(String[]::new);
-    assertThat(shell.run(words)).as(shell.err).isZero();
-  }
-
-  private void start(int id, String directory) {
-    engines.put(
-        id,
-        EmbeddedEngine.start(
-            EngineConfig.of(id, members, tempDir.resolve(directory)).withClusterId(clusterId)));
-  }
-
   private void stop(int id) {
     engines.remove(id).close();
-  }
-
-  private int leader() {
-    return Awaitility.await()
-        .until(
-            () -> engines.values().stream().filter(EmbeddedEngine::isLeader).findFirst(),
-            Optional::isPresent)
-        .orElseThrow()
-        .nodeId();
-  }
-
-  private static ClusterMember.Standing standing(ClusterMembership membership) {
-    return membership.member(3).orElseThrow().standing();
-  }
-
-  private static long incarnation(ClusterMembership membership) {
-    return membership.member(3).orElseThrow().incarnation();
-  }
-
-  private static ClusterMembership next(
-      BlockingQueue<ClusterMembership> memberships, Predicate<ClusterMembership> expected)
-      throws InterruptedException {
-    while (true) {
-      ClusterMembership next = memberships.poll(LONG.toSeconds(), TimeUnit.SECONDS);
-      assertThat(next).isNotNull();
-      if (expected.test(next)) {
-        return next;
-      }
-    }
   }
 }

@@ -70,6 +70,11 @@ public final class ClusterView {
         : Optional.empty();
   }
 
+  /// See [Node#awaitedMembers].
+  Optional<String> awaitedMembers() {
+    return node.awaitedMembers();
+  }
+
   List<Member> list() {
     RoleChange now = node.role();
     Membership membership = node.membership().membership();

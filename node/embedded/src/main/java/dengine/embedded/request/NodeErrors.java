@@ -21,6 +21,7 @@ import dengine.kv.dedup.EvictedResult;
 import dengine.raft.Refusal;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
@@ -73,7 +74,15 @@ public final class NodeErrors {
   }
 
   public DEngineException toException(NodeException failure) {
-    DEngineException exception = translated(failure);
+    boolean lacksLeader =
+        failure instanceof NodeException.DeadlinePassed
+            || (failure instanceof NodeException.Refused refused
+                && refused.refusal() instanceof Refusal.NotLeader);
+    Optional<String> awaited = lacksLeader ? cluster.awaitedMembers() : Optional.empty();
+    DEngineException exception =
+        awaited.isPresent()
+            ? new ClusterUnavailableException(awaited.get(), failure)
+            : translated(failure);
     counter(exception).increment();
     return exception;
   }

@@ -115,6 +115,17 @@ public record ServerConfig(
                     value(Settings.FIRST_ORDINAL).orElseThrow()));
   }
 
+  /// The initial members of the cluster, even if this node joins it. Empty if they are not set.
+  ///
+  /// @hidden
+  @ApiStatus.Internal
+  public List<ClusterMember> initialMembers() {
+    return memberPattern()
+        .map(MemberPattern::initialMembers)
+        .or(() -> value(Settings.INITIAL_CLUSTER))
+        .orElse(List.of());
+  }
+
   /// The setting `cluster.serve_clients`; empty if the kind of node decides.
   ///
   /// @hidden

@@ -11,7 +11,6 @@ import dengine.raft.Position;
 import dengine.raft.SnapshotPoint;
 import dengine.testkit.conformance.Conformance.Check;
 import dengine.testkit.conformance.StorageSubject.Place;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -35,7 +34,6 @@ final class SnapshotFileRules {
         new Check("snapshotsAreListedOldestFirst", this::snapshotsAreListedOldestFirst),
         new Check("theNewestSnapshotsAreRetained", this::theNewestSnapshotsAreRetained),
         new Check("aSnapshotInUseStaysReadable", this::aSnapshotInUseStaysReadable),
-        new Check("aBackupIsFiltered", this::aBackupIsFiltered),
         new Check("aSnapshotThatIsNotThereIsRefused", this::aSnapshotThatIsNotThere));
   }
 
@@ -149,23 +147,6 @@ final class SnapshotFileRules {
       Position other = new Position(6, 1);
       RuleAssertions.rejected(
           "opening a missing snapshot", () -> engine.snapshots().open(other).close());
-    }
-  }
-
-  private void aBackupIsFiltered() throws Exception {
-    byte[] state = bytes(100_000);
-    try (TemporaryDirectories temporaryDirectories = new TemporaryDirectories();
-        StorageEngine engine = open(subject.place(temporaryDirectories.directory()))) {
-      StorageScenario.finish(engine.snapshots(), point(5), state);
-      ByteArrayOutputStream file = new ByteArrayOutputStream();
-      try (SnapshotStore.Reading reading = engine.snapshots().open(point(5).position())) {
-        Snapshot backup = reading.export(file, (from, to) -> to.write(from.readAllBytes(), 0, 10));
-        RuleAssertions.same(point(5), backup.point(), "the backup's point");
-        RuleAssertions.same((long) file.size(), backup.bytes(), "the backup's length");
-      }
-      // Random bytes cannot be compressed.
-      RuleAssertions.same(
-          false, file.size() >= state.length, "whether the backup has what the filter removed");
     }
   }
 

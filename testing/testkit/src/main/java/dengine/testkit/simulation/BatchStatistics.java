@@ -55,6 +55,7 @@ final class BatchStatistics {
           "read while behind after a restart",
           "repaired after a start without a state",
           "restored from a backup",
+          "members joined a restored node",
           "restored majority restarted during the bootstrap",
           "role changed",
           "rolling restart",

@@ -262,7 +262,7 @@ final class NodeErasureTest {
     var owner = new MetaStore.Identity(7, config.nodeId());
     engine =
         EmbeddedEngine.builder(config.withClusterId(7))
-            .storage(FileStorageEngine.open(directory, owner, options))
+            .openStorage(FileStorageEngine.open(directory, owner, options))
             .start();
     engine.waitReady(HANG);
     await().until(engine.store()::writesParts);

@@ -59,7 +59,6 @@ final class InjectedStorageBugsTest {
     FOUND_BY.put(Mistake.RETAINS_THE_OLDEST, "theNewestSnapshotsAreRetained");
     FOUND_BY.put(Mistake.CLOSES_WHAT_IS_READ, "aSnapshotInUseStaysReadable");
     FOUND_BY.put(Mistake.OPENS_ANYTHING, "aSnapshotThatIsNotThereIsRefused");
-    FOUND_BY.put(Mistake.EXPORTS_UNFILTERED, "aBackupIsFiltered");
     FOUND_BY.put(Mistake.LOSES_WHAT_ARRIVED, "aSnapshotTravels");
     FOUND_BY.put(Mistake.LISTS_WHAT_ARRIVES, "whatIsReceivedIsNoSnapshotYet");
     FOUND_BY.put(Mistake.RESTARTS_TRANSFERS, "anInterruptedTransferGoesOn");

@@ -154,17 +154,6 @@ final class ToySnapshots implements SnapshotStore {
       }
 
       @Override
-      public Snapshot export(OutputStream out, StateFilter filter) throws IOException {
-        ByteArrayOutputStream backup = new ByteArrayOutputStream();
-        StateFilter used = wrong(Mistake.EXPORTS_UNFILTERED) ? InputStream::transferTo : filter;
-        used.copy(stream(), backup);
-        backup.writeTo(out);
-        Snapshot stored = snapshot();
-        return new Snapshot(
-            stored.point(), backup.size(), stored.fingerprint(), stored.createdMillis());
-      }
-
-      @Override
       public void close() {}
     };
   }

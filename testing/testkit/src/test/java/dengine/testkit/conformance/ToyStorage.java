@@ -46,7 +46,6 @@ final class ToyStorage implements StorageEngine, LogStore, MetaStore {
     RETAINS_THE_OLDEST,
     CLOSES_WHAT_IS_READ,
     OPENS_ANYTHING,
-    EXPORTS_UNFILTERED,
     LOSES_WHAT_ARRIVED,
     LISTS_WHAT_ARRIVES,
     RESTARTS_TRANSFERS,

@@ -118,7 +118,7 @@ final class ClocksSimulationTest {
           EmbeddedEngine.builder(config)
               .service(SERVICE)
               .tuning(new TableServices.Tuning(new Capacities(100, 32 << 20, 1), this::withBug))
-              .storage(parts.storage())
+              .openStorage(parts.storage())
               .transport(parts.transport())
               .clock(parts.process())
               .execution(parts.process())

@@ -133,7 +133,7 @@ final class DamagedRowsCluster extends ScriptedCluster {
             .service(SERVICE)
             .store(unreliable(parts.id(), store))
             .tuning(new TableServices.Tuning(Capacities.STANDARD, BuggyHost::new))
-            .storage(parts.storage())
+            .openStorage(parts.storage())
             .transport(parts.transport())
             .clock(parts.process())
             .execution(parts.process())

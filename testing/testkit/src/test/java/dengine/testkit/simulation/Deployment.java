@@ -106,7 +106,7 @@ final class Deployment implements SystemUnderTest.Workload {
             .withSnapshots(simulated.parameters().snapshots());
     EmbeddedEngine engine =
         EmbeddedEngine.builder(config)
-            .storage(parts.storage())
+            .openStorage(parts.storage())
             .transport(withBug(parts))
             .clock(parts.process())
             .execution(parts.process())

@@ -86,7 +86,7 @@ final class FollowerLatencySimulationTest {
       return new Deployment.Running(
           EmbeddedEngine.builder(config)
               .service(SERVICE)
-              .storage(parts.storage())
+              .openStorage(parts.storage())
               .transport(parts.transport())
               .clock(parts.process())
               .execution(parts.process())

@@ -161,7 +161,7 @@ final class OrdinalCluster implements SystemUnderTest.Workload {
                 config
                     .withClusterId(SimulatedMachine.CLUSTER)
                     .withRaft(simulated.parameters().raft()))
-            .storage(parts.storage())
+            .openStorage(parts.storage())
             .transport(parts.transport())
             .clock(parts.process())
             .execution(parts.process())

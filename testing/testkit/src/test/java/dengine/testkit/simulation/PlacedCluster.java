@@ -68,7 +68,7 @@ final class PlacedCluster implements SystemUnderTest.Workload {
     return new Running(
         EmbeddedEngine.builder(config)
             .placement(new Placement(priorities[parts.id() - 1], ""))
-            .storage(parts.storage())
+            .openStorage(parts.storage())
             .transport(parts.transport())
             .clock(parts.process())
             .execution(parts.process())

@@ -88,7 +88,7 @@ final class RolloutCluster extends ScriptedCluster {
             .customize(unused -> config)
             .placement(new Placement(priority, ""))
             .tuning(tuning)
-            .storage(parts.storage())
+            .openStorage(parts.storage())
             .transport(losesTransfers ? withoutTransfers(parts.transport()) : parts.transport())
             .clock(parts.process())
             .execution(parts.process())

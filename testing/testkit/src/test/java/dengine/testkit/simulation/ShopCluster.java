@@ -183,7 +183,7 @@ final class ShopCluster extends ScriptedCluster {
     try {
       var replica =
           ServiceReplica.builder(config, service(id, release))
-              .storage(parts.storage())
+              .openStorage(parts.storage())
               .transport(new Buggy(parts.transport()))
               .clock(parts.process())
               .execution(parts.process())

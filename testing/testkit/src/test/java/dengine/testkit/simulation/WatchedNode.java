@@ -54,7 +54,7 @@ final class WatchedNode implements SystemUnderTest.RunningNode {
     this.engine =
         EmbeddedEngine.builder(config)
             .store(intercept(KeyValueStore.class, store, this::beforeStoreCall))
-            .storage(parts.storage())
+            .openStorage(parts.storage())
             .transport(parts.transport())
             .clock(process)
             .execution(intercept(Execution.class, process, this::findDispatcher))

@@ -7,9 +7,9 @@ import java.util.List;
 /// The rule that a production node does not run on a JVM that is known to miscompile correct code.
 ///
 /// C2's optimization `ReduceAllocationMerges` can turn a live object into null (JDK-8385993). Only
-/// the leader runs a handler, so no comparison of replicas notices the wrong result. The flag cannot
-/// be changed at run time. `HotSpotDiagnosticMXBean` denies that it exists while diagnostic options
-/// are locked, so this class reads the JVM's arguments instead.
+/// the leader runs a handler, so no comparison of replicas notices the wrong result. The flag
+/// cannot be changed at run time. `HotSpotDiagnosticMXBean` denies that it exists while diagnostic
+/// options are locked, so this class reads the JVM's arguments instead.
 public final class CompilerBug {
 
   /// JDKs without the flag accept these options too.

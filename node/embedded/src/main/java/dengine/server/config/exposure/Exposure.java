@@ -1,16 +1,16 @@
 package dengine.server.config.exposure;
 
-import dengine.server.config.check.DirectoryMarker;
-import java.nio.file.Path;
 import dengine.net.Address;
 import dengine.server.config.ConfigException;
 import dengine.server.config.ConfigProblem;
 import dengine.server.config.HostPort;
 import dengine.server.config.Origin;
 import dengine.server.config.ServerConfig;
+import dengine.server.config.check.DirectoryMarker;
 import dengine.tls.NodeTls;
 import dengine.tls.TlsMode;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -4,8 +4,8 @@ import dengine.engine.spi.SnapshotParts;
 import dengine.engine.spi.SnapshotStore;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -52,14 +52,9 @@ final class CountedReading implements SnapshotStore.Reading {
   }
 
   @Override
-  public byte[] readState(long offset, int length) throws IOException {
-    return inner.readState(offset, length);
-  }
-
-  @Override
-  public SnapshotStore.Snapshot export(OutputStream out, SnapshotStore.StateFilter filter)
+  public OptionalLong backupBytes(OptionalLong stateBytes, BooleanSupplier cancelled)
       throws IOException {
-    return inner.export(out, filter);
+    return inner.backupBytes(stateBytes, cancelled);
   }
 
   @Override

@@ -126,6 +126,16 @@ public final class ExpectedLog extends ForwardingStorage {
     }
 
     @Override
+    public boolean awaitsMembers() {
+      return inner.awaitsMembers();
+    }
+
+    @Override
+    public void stopAwaitingMembers() {
+      inner.stopAwaitingMembers();
+    }
+
+    @Override
     public void reincarnate(long incarnation) {
       inner.reincarnate(incarnation);
     }

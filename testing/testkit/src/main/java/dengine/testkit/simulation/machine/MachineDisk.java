@@ -1,12 +1,12 @@
 package dengine.testkit.simulation.machine;
 
+import dengine.engine.identity.PeerRecord;
 import dengine.engine.spi.MetaStore;
 import dengine.engine.spi.StorageEngine;
 import dengine.engine.spi.StorageException;
 import dengine.raft.Membership;
 import dengine.storage.FileStorageEngine;
 import dengine.storage.NewDirectory;
-import dengine.storage.OlderCopy;
 import dengine.storage.file.Disk;
 import dengine.storage.file.StorageOptions;
 import dengine.testkit.simulation.Violation;
@@ -343,9 +343,19 @@ public final class MachineDisk {
     return mayBeOlder;
   }
 
-  /// Runs `dengine readmit`.
+  /// Leaves what `dengine readmit` of release 0.8.0 wrote, which later releases must still honor.
   public void readmit() {
-    var unused = OlderCopy.readmit(options(disk), directory);
+    try (StorageEngine files = reopen(disk)) {
+      MetaStore meta = files.meta();
+      PeerRecord old =
+          meta.peerRecord()
+              .flatMap(bytes -> PeerRecord.decode(meta.incarnation(), bytes))
+              .orElse(PeerRecord.EMPTY);
+      long at = Math.max(old.readmittedAt() + 1, machine.wallMillis());
+      var readmitted = new PeerRecord(at, true, old.marks(), old.duplicates());
+      meta.setPeerRecord(readmitted.encode(meta.incarnation()));
+      meta.setQuarantine(Optional.empty());
+    }
   }
 
   /// Puts a new disk in.

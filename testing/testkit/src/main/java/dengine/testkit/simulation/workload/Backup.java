@@ -7,6 +7,7 @@ import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.embedded.EmbeddedEngine;
 import dengine.engine.spi.SnapshotStore;
+import dengine.storage.snapshot.BackupWriter;
 import dengine.testkit.simulation.Violation;
 import dengine.testkit.simulation.machine.SimulatedCluster;
 import dengine.testkit.simulation.machine.SimulatedMachine;
@@ -62,7 +63,7 @@ record Backup(Bytes file, long revision, List<Entry> entries) {
         return Optional.empty();
       }
       ByteArrayOutputStream file = new ByteArrayOutputStream();
-      reading.export(file, InputStream::transferTo);
+      BackupWriter.write(reading, SimulatedMachine.CLUSTER, InputStream::transferTo, file);
       return Optional.of(
           new Backup(Bytes.wrap(file.toByteArray()), keys.revision(), keys.entries()));
     } catch (IOException e) {

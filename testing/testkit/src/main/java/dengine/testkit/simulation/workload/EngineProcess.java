@@ -50,7 +50,7 @@ record EngineProcess(EmbeddedEngine embedded) implements SystemUnderTest.Running
     EmbeddedEngine engine =
         EmbeddedEngine.builder(features.history().map(config::withHistory).orElse(config))
             .store(new InstrumentedStore(cluster, parts.process(), config.limits(), ledger))
-            .storage(parts.storage())
+            .openStorage(parts.storage())
             .transport(limits.around(parts.id(), parts.transport()))
             .clock(new CallerClock(parts.process()))
             .execution(parts.process())

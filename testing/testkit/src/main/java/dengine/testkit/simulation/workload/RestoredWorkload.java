@@ -17,6 +17,7 @@ import dengine.testkit.simulation.scenario.EventScheduler;
 import dengine.testkit.simulation.scenario.InjectedBug;
 import dengine.tools.direct.CopiedServices;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -26,11 +27,15 @@ import java.util.concurrent.CompletionException;
 /// write after the backup. The data must be that of the backup, no revision or fencing token of the
 /// old cluster may be issued again, and a watch that resumes must learn that it has missed changes.
 ///
-/// If one member has another backup, the members must refuse to form a cluster.
+/// Either one member is restored, and must not serve until a majority has joined it, or all were
+/// restored by release 0.8.0. If one of those has another backup, they must refuse to form a
+/// cluster.
 final class RestoredWorkload implements SystemUnderTest.Workload {
 
   /// `snapshot restore` continues from the time in microseconds.
   private static final long GAP = 1_800_000_000_000_000L;
+
+  private static final int FIRST = 1;
 
   private static final Bytes LOCK = Bytes.of("/restored/lock");
 
@@ -72,12 +77,19 @@ final class RestoredWorkload implements SystemUnderTest.Workload {
     cluster.checker().committed().startAfter(old.other.orElse(old.backup).revision() + gap);
   }
 
+  private boolean restoresOne() {
+    return old.other.isEmpty() && interruption.isEmpty();
+  }
+
   @Override
   public void install(SimulatedMachine machine) {
+    if (restoresOne() && machine.id() != FIRST) {
+      return;
+    }
     TreeMap<Integer, Membership.Member> details = new TreeMap<>();
-    cluster
-        .machines()
-        .forEach((id, each) -> details.put(id, new Membership.Member(each.address(), 0, false, 0)));
+    for (SimulatedMachine each : restoresOne() ? List.of(machine) : cluster.machines().values()) {
+      details.put(each.id(), new Membership.Member(each.address(), 0, false, 0));
+    }
     Backup backup = machine.id() == details.lastKey() ? old.other.orElse(old.backup) : old.backup;
     machine
         .disk()
@@ -124,6 +136,9 @@ final class RestoredWorkload implements SystemUnderTest.Workload {
       return;
     }
     check(old.other.isEmpty(), "members with different backups have elected a leader");
+    int voters = engine.node().membership().membership().voters().size();
+    check(voters > 1 || cluster.machines().size() == 1, "a restored node serves alone");
+    cluster.coverage().hitIf(restoresOne() && voters > 1, "members joined a restored node");
     AsyncClient client = engine.client().async();
     long before = highestToken;
     var unused =

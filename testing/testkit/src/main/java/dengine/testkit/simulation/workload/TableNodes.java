@@ -99,7 +99,7 @@ final class TableNodes {
     return EmbeddedEngine.builder(config)
         .tuning(
             new TableServices.Tuning(capacities, host -> hosts.apply(host, unreliable), retries))
-        .storage(parts.storage())
+        .openStorage(parts.storage())
         .transport(parts.transport())
         .clock(process)
         .execution(process)

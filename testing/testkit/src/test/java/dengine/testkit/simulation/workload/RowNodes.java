@@ -35,7 +35,7 @@ public final class RowNodes {
             .withRaft(cluster.parameters().raft())
             .withPersistence(cluster.parameters().persistence());
     return EmbeddedEngine.builder(config)
-        .storage(parts.storage())
+        .openStorage(parts.storage())
         .transport(parts.transport())
         .clock(parts.process())
         .execution(parts.process())

@@ -105,7 +105,7 @@ public final class ServiceWorkload implements SystemUnderTest.Workload {
     var release = new Reminders(parts.id(), upgrade.isUpgraded(parts.id()), bug, history, work);
     var replica =
         ServiceReplica.builder(config, release.service().maxTimerBytes(maxTimerBytes))
-            .storage(parts.storage())
+            .openStorage(parts.storage())
             .transport(parts.transport())
             .clock(new WatchedClock(process, history))
             .execution(bug == ServiceBug.WORKER_OVERSLEEPS ? new Oversleeping(process) : process)
