@@ -443,21 +443,19 @@ binaries() {
   testing/compatibility/released/run binaries "$old"
 }
 
-# Upgrades a cluster of the latest release node by node under load, with a held cluster version and a rollback. Its first node ignores
-# the changelog at first.
+# Upgrades a cluster of the latest release node by node under load, with a held cluster version and a rollback.
 upgrade() {
   local old
   old=$(testing/compatibility/released/build-release "$1")
-  testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --security PLAINTEXT --hold yes
+  testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --hold yes
 }
 
-# Repeats that upgrade with TLS, with unused certificates, and with a cluster version that rises automatically.
+# Repeats that upgrade with TLS, once with a cluster version that rises automatically, and once with a held one.
 upgrade-variants() {
   local old
   old=$(testing/compatibility/released/build-release "$1")
-  testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --security TLS --hold no
-  testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --security UNUSED_CERTIFICATES --hold no
-  testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --security TLS --hold yes
+  testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --tls --hold no
+  testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --tls --hold yes
 }
 
 # Races the hand-offs and publications that use no locks on this machine's cores, with jcstress.

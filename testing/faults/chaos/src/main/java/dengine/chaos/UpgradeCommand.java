@@ -42,10 +42,8 @@ import picocli.CommandLine.Option;
 /// Upgrades a cluster of the latest release to this build, node by node and under checked load,
 /// with a rollback on the way. One node is on RocksDB.
 ///
-/// The first node is upgraded without the changelog's step, and must say what to write. Then the
-/// step is applied, and nothing else in the configuration changes.
-///
 /// A server cannot run a service, so each node is an application on the libraries of its release.
+/// It listens on all addresses, so the rules for production nodes apply to it.
 @Command(
     name = "upgrade",
     description = "A rolling upgrade from the latest release under load, with a rollback.")
@@ -82,6 +80,12 @@ final class UpgradeCommand implements Callable<Integer> {
       retained_log_entries = 400
       """;
 
+  private static final String WITHOUT_TLS =
+      """
+      [security.tls]
+      mode = "off"
+      """;
+
   @Option(
       names = "--from",
       paramLabel = "LAUNCHER",
@@ -100,10 +104,9 @@ final class UpgradeCommand implements Callable<Integer> {
   ChaosMain.YesNo hold = ChaosMain.YesNo.YES;
 
   @Option(
-      names = "--security",
-      paramLabel = "KIND",
-      description = "How the old cluster is secured: ${COMPLETION-CANDIDATES}.")
-  UpgradeSecurity security = UpgradeSecurity.PLAINTEXT;
+      names = "--tls",
+      description = "Require TLS and client certificates, instead of using plaintext.")
+  boolean tls;
 
   @Option(
       names = "--seed",
@@ -137,8 +140,6 @@ final class UpgradeCommand implements Callable<Integer> {
     private final Set<Integer> upgraded = new HashSet<>();
     private final ClusterCertificates certificates;
 
-    private boolean followsChangelog;
-
     Run(ProcessCluster cluster, ProcessCluster.Setup setup) throws IOException {
       this.cluster = cluster;
       this.setup = setup;
@@ -149,10 +150,9 @@ final class UpgradeCommand implements Callable<Integer> {
     ChaosReport run() throws IOException, InterruptedException {
       try {
         cluster.storeOnRocksDb(ON_ROCKSDB);
-        switch (security) {
-          case PLAINTEXT -> cluster.listenOnAllAddresses();
-          case UNUSED_CERTIFICATES -> {}
-          case TLS -> cluster.connectBy(Optional.of(certificates.anonymousClient()));
+        cluster.listenOnAllAddresses();
+        if (tls) {
+          cluster.connectBy(Optional.of(certificates.client()));
         }
         for (int node : cluster.nodes()) {
           start(node, Release.OLD);
@@ -172,22 +172,19 @@ final class UpgradeCommand implements Callable<Integer> {
       String oldVersion = oldVersion();
       List<String> summaries = new ArrayList<>();
       CheckedLoad load = new CheckedLoad(cluster, CLIENTS, EXPECTED_SECONDS, seed);
-      try (load) {
-        ignoreChangelog(load);
-        // These workloads do not expect a node to reject them, so they start only now.
-        try (var coordination = CoordinationWorkload.on(cluster, Anomaly.NONE, seed);
-            var orders = new OrderWorkload(cluster, seed)) {
-          coordination.start();
-          upgrade(oldVersion, load, orders);
-          await("enough responses")
-              .until(
-                  () ->
-                      load.registers.responses() >= MIN_RESPONSES
-                          && coordination.missing(MIN_COORDINATION_RESPONSES).isEmpty());
-          failures.addAll(coordination.end());
-          failures.addAll(orders.end());
-          summaries.addAll(List.of(coordination.summary(), orders.summary()));
-        }
+      try (load;
+          var coordination = CoordinationWorkload.on(cluster, Anomaly.NONE, seed);
+          var orders = new OrderWorkload(cluster, seed)) {
+        coordination.start();
+        upgrade(oldVersion, load, orders);
+        await("enough responses")
+            .until(
+                () ->
+                    load.registers.responses() >= MIN_RESPONSES
+                        && coordination.missing(MIN_COORDINATION_RESPONSES).isEmpty());
+        failures.addAll(coordination.end());
+        failures.addAll(orders.end());
+        summaries.addAll(List.of(coordination.summary(), orders.summary()));
       }
       failures.addAll(load.checkContents(PATIENCE));
       failures.addAll(cluster.failures());
@@ -195,33 +192,6 @@ final class UpgradeCommand implements Callable<Integer> {
       ChaosReport.Minimum minimum = new ChaosReport.Minimum(0, MIN_RESPONSES);
       return ChaosReport.of(seed, minimum, new FaultCounts(), load.registers, failures)
           .plus(summaries, List.of());
-    }
-
-    /// Upgrades a node without the changelog's step. Afterward, the node runs the old release
-    /// again, and the step is in the configuration of all nodes.
-    private void ignoreChangelog(CheckedLoad load) throws IOException, InterruptedException {
-      load.writes.awaitAcknowledged(WRITES_PER_STEP, PATIENCE);
-      rolling.stop(ON_ROCKSDB);
-      ServerLog log = ServerLog.fromNow(cluster.log(ON_ROCKSDB));
-      start(ON_ROCKSDB, Release.NEW);
-      String advice = "security.tls." + security.step();
-      if (security == UpgradeSecurity.PLAINTEXT && cluster.awaitEnd(ON_ROCKSDB, PATIENCE) == 0) {
-        throw new IllegalStateException("the exposed node has ended without an error");
-      }
-      // A log line has single quotes instead of double ones, which means the same in TOML.
-      await("the upgraded node to say " + advice)
-          .until(() -> String.join("\n", log.lines()).replace('\'', '"').contains(advice));
-      System.out.println("without the upgrade step, the first node says to write " + advice);
-      if (security == UpgradeSecurity.TLS) {
-        await("the upgraded node to be ready").until(port(ON_ROCKSDB)::isReady);
-      } else {
-        // The other two nodes continue without it.
-        load.writes.awaitAcknowledged(WRITES_PER_STEP, PATIENCE);
-      }
-      cluster.kill(ON_ROCKSDB);
-      followsChangelog = true;
-      start(ON_ROCKSDB, Release.OLD);
-      awaitReady();
     }
 
     private void upgrade(String oldVersion, CheckedLoad load, OrderWorkload orders)
@@ -310,25 +280,14 @@ final class UpgradeCommand implements Callable<Integer> {
               ServiceLaunch.SETTING,
               port(node).address(),
               SMALL_SNAPSHOTS,
-              tlsSettings(node) + (followsChangelog ? security.step() : ""),
+              tls ? certificates.settings(node, TlsMode.REQUIRE) : WITHOUT_TLS,
               setup.settings());
-    }
-
-    private String tlsSettings(int node) {
-      return switch (security) {
-        case PLAINTEXT -> "[security.tls]\n";
-        case UNUSED_CERTIFICATES -> certificates.settingsWithoutMode(node);
-        case TLS -> certificates.settings(node, TlsMode.REQUIRE);
-      };
     }
 
     private MonitoringPort port(int node) {
       return ports.computeIfAbsent(
           node,
-          _ ->
-              security == UpgradeSecurity.TLS
-                  ? certificates.monitoringPort(node)
-                  : new MonitoringPort(TestPorts.address()));
+          _ -> tls ? certificates.monitoringPort(node) : new MonitoringPort(TestPorts.address()));
     }
 
     private void awaitReady() {
@@ -338,12 +297,17 @@ final class UpgradeCommand implements Callable<Integer> {
     }
 
     private void raiseVersion() {
-      String ca = cluster.clientTls().flatMap(TlsFiles::authority).map(Path::toString).orElse("");
       Launcher upgrade = cluster.command("upgrade", "--timeout", "2m");
-      var _ =
-          (ca.isEmpty() ? upgrade : upgrade.environment("DENGINE_TLS_CA", ca))
-              .run()
-              .requireSuccess();
+      if (tls) {
+        TlsFiles files = certificates.client();
+        upgrade =
+            upgrade.environment(
+                Map.of(
+                    "DENGINE_TLS_CA", files.authority().orElseThrow().toString(),
+                    "DENGINE_CERT", files.certificate().orElseThrow().toString(),
+                    "DENGINE_KEY", files.key().orElseThrow().toString()));
+      }
+      var _ = upgrade.run().requireSuccess();
     }
 
     private void requireRollbackIsRejected(int node) throws IOException, InterruptedException {

@@ -72,13 +72,8 @@ public final class ClusterCertificates {
 
   /// The files of a client.
   public TlsFiles client() {
-    return anonymousClient()
+    return TlsFiles.trusting(directory.resolve("ca.crt"))
         .withIdentity(directory.resolve("client.crt"), directory.resolve("client.key"));
-  }
-
-  /// The files of a client without a certificate.
-  public TlsFiles anonymousClient() {
-    return TlsFiles.trusting(directory.resolve("ca.crt"));
   }
 
   /// A free monitoring port for a node that requires TLS.
@@ -101,21 +96,17 @@ public final class ClusterCertificates {
 
   /// The settings of a node, as lines of TOML.
   public String settings(int node, TlsMode mode) {
-    return settingsWithoutMode(node)
-        + "mode = \"%s\"\n".formatted(mode.name().toLowerCase(Locale.ROOT));
-  }
-
-  /// The table `[security.tls]` with only the files of a node.
-  public String settingsWithoutMode(int node) {
     return """
     [security.tls]
     certificate = "%s"
     key = "%s"
     authority = "%s"
+    mode = "%s"
     """
         .formatted(
             directory.resolve("node-" + node + ".crt"),
             directory.resolve("node-" + node + ".key"),
-            directory.resolve("ca.crt"));
+            directory.resolve("ca.crt"),
+            mode.name().toLowerCase(Locale.ROOT));
   }
 }

@@ -13,6 +13,13 @@ public final class ServiceLaunch {
   /// Such a node's settings must begin with this line, which continues the table `[cluster]`.
   public static final String SETTING = "serve_clients = true\n";
 
+  /// What the manual tells an application to pass. A production node does not start without it.
+  private static final List<String> SAFE_COMPILER =
+      List.of(
+          "-XX:+IgnoreUnrecognizedVMOptions",
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-ReduceAllocationMerges");
+
   private ServiceLaunch() {}
 
   /// Makes a node run the services, from its next start on.
@@ -41,6 +48,7 @@ public final class ServiceLaunch {
         Installation.of(launcher)
             .orElseThrow(() -> new IllegalStateException(launcher + " has no jar; run it once"));
     List<String> options = new ArrayList<>(installation.jvmOptionsFor(main));
+    options.addAll(SAFE_COMPILER);
     options.add("-XX:+ExitOnOutOfMemoryError");
     return options;
   }
