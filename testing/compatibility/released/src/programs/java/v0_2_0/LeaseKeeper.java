@@ -30,7 +30,6 @@ public final class LeaseKeeper {
           GrpcClient checker = connect(server, "checker")) {
         LeaseStatus lease = worker.leases().grant(Duration.ofHours(1));
         worker.put("/workers/a", "up", TimeToLive.of(lease.id()));
-        // Upgrade step: the lease gets a key that the checker may write.
         worker.put("/workers/a/checked", "", TimeToLive.of(lease.id()));
 
         checker.leases().renew(lease.id());
@@ -52,7 +51,6 @@ public final class LeaseKeeper {
               auth.addUser(name, PASSWORD.toCharArray());
               auth.grant(name, name);
             });
-    // Upgrade step: the checker may write one key of the lease.
     Permission checked = Permission.prefix(Permission.Access.READ_WRITE, "/workers/a/checked");
     auth.putRole(new Role("renewer", List.of(checked)));
     auth.grant("checker", "renewer");

@@ -19,7 +19,6 @@ public final class CommentedScript {
       Script script = new Script(arguments[0], server.address());
       for (String comment : List.of("delete leftovers", "put /work/new value")) {
         client.put("/work/old", "data");
-        // Upgrade step: label the parts if a comment stands alone where the success part begins.
         script.transaction(
             0,
             """

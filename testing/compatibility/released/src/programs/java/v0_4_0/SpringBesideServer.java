@@ -21,7 +21,6 @@ public class SpringBesideServer {
     try (ConfigurableApplicationContext context = SpringApplication.run(Shop.class, properties)) {
       context.getBean(Client.class).put("greeting", "hello");
     }
-    // Upgrade step: remove the server's variables from the application's environment.
     ChildJvm.run(Shop.class, arguments[0], Map.of(), properties);
   }
 

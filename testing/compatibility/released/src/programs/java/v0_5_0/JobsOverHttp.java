@@ -42,7 +42,6 @@ public record JobsOverHttp(HttpClient http, String address) {
   }
 
   private void causeErrors() throws IOException, InterruptedException {
-    // Upgrade step: expect 422 and key_reused for an idempotency key of another command.
     expectError("key_reused", post(422, ADD, "{\"text\": \"another command\"}", "photo-1"));
     expectError("invalid", post(400, ADD, "{}", null));
     expectError("invalid", post(400, ADD, "{\"text\": \"a\", \"unknown\": 1}", null));

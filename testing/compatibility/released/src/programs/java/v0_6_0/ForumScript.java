@@ -51,7 +51,6 @@ public final class ForumScript {
     Expect.equal(Script.field(deleted, "title"), "\"Raft\"");
     String row = "{\"title\":\"Paxos\",\"author\":\"ada\",\"date\":\"2030-01-02\",\"tags\":[]}";
     script.call(0, "service put forum posts 2 " + row + " --absent");
-    // Upgrade step: remove --consistent, which is now the default.
     String current = script.call(0, "service export forum");
     Expect.equal(current.lines().map(line -> Script.field(line, "key")).toList(), List.of("2"));
 

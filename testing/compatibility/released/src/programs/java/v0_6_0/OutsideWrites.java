@@ -18,9 +18,7 @@ public record OutsideWrites(Cell<String> lastKey) {
 
   public static void main(String[] arguments) {
     CompletableFuture<EmbeddedEngine> node = new CompletableFuture<>();
-    // Upgrade step: remove the call of forbidOutsideWrites().
     var strict = writingTo(node, "strict");
-    // Upgrade step: publish an event, and write in a consumer.
     var lenient =
         Service.transactional("lenient", OutsideWrites.class, Write.class)
             .action(
