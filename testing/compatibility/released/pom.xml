@@ -35,12 +35,28 @@
       <artifactId>awaitility</artifactId>
       <scope>compile</scope>
     </dependency>
-    <!-- For src/programs, which the tool compiles when it runs. -->
     <dependency>
       <groupId>io.dengine</groupId>
       <artifactId>dengine-spring-boot-starter</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.session</groupId>
+      <artifactId>spring-session-core</artifactId>
+      <version>${spring.session.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-web</artifactId>
+      <version>${spring.framework.version}</version>
       <scope>runtime</scope>
     </dependency>
+    <dependency>
+      <groupId>jakarta.servlet</groupId>
+      <artifactId>jakarta.servlet-api</artifactId>
+      <version>${servlet.version}</version>
+      <scope>runtime</scope>
+    </dependency>
+    <!-- For src/programs, which the tool compiles when it runs. -->
     <dependency>
       <groupId>io.dengine</groupId>
       <artifactId>dengine-testkit</artifactId>

@@ -86,7 +86,8 @@ record Programs(Path classes, List<String> names) {
     String classPath = classes + File.pathSeparator + build.classPath();
     Path argumentFile =
         Files.writeString(workspace.path("java.args"), "-cp \"" + classPath + "\" support.Runner");
-    List<String> options =
+    List<String> options = new ArrayList<>(Workspace.SAFE_COMPILER);
+    options.addAll(
         List.of(
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",
@@ -97,7 +98,7 @@ record Programs(Path classes, List<String> names) {
             "-Dprograms.addresses=" + addresses,
             "-Dprograms.argumentFile=" + argumentFile,
             "-cp",
-            classPath);
+            classPath));
     Path log = workspace.path("programs.log");
     Launcher java = Launcher.java(options, "support.Runner", names.toArray(String[]::new));
     try (ChildProcess runner = workspace.isolate(java).logTo(log).start()) {

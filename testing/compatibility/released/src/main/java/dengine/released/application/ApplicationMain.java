@@ -46,6 +46,11 @@ public final class ApplicationMain {
       case "fill-hotel" -> new HotelCluster(members).fill();
       case "back-up-hotel" -> new HotelCluster(members).backUp();
       case "check-hotel" -> new HotelCluster(members).check();
+      case "fill-laundry" -> new LaundryRecording(members).fill();
+      case "back-up-laundry" -> new LaundryRecording(members).backUp();
+      case "check-laundry" -> new LaundryCheck(members).check();
+      case "fill-baskets" -> new Baskets(members).fill();
+      case "check-baskets" -> new Baskets(members).check();
       default -> throw new IllegalArgumentException("unknown task " + task);
     };
   }

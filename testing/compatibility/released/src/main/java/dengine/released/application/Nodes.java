@@ -19,7 +19,9 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -39,6 +41,7 @@ final class Nodes<N extends EmbeddedNode> {
 
   private final List<Member> members;
   private final List<N> running = new ArrayList<>();
+  private final Map<String, String> furtherSettings = new HashMap<>();
 
   /// @param store a value of `storage.state_machine`
   record Member(String store, String address) {
@@ -65,6 +68,11 @@ final class Nodes<N extends EmbeddedNode> {
 
   Nodes(List<Member> members) {
     this.members = members;
+  }
+
+  /// Changes a setting of all nodes, from their next start on.
+  void set(String key, String value) {
+    furtherSettings.put(key, value);
   }
 
   /// Starts a node of a service with plain fields.
@@ -185,7 +193,9 @@ final class Nodes<N extends EmbeddedNode> {
         IntStream.range(0, size())
             .mapToObj(index -> (index + 1) + "=" + members.get(index).address())
             .collect(joining(","));
-    return ServerConfig.builder()
+    ServerConfigBuilder settings = ServerConfig.builder();
+    furtherSettings.forEach(settings::set);
+    return settings
         .set("cluster.node_id", String.valueOf(id))
         .set("cluster.db_root_dir", "node-" + id)
         .set("cluster.initial_cluster", cluster)

@@ -5,7 +5,10 @@ import dengine.proto.v1.DataToolsGrpc;
 import dengine.proto.v1.DropRequest;
 import dengine.proto.v1.EraseFilesRequest;
 import dengine.proto.v1.ErasureGrpc;
+import dengine.proto.v1.FailedEventPage;
 import dengine.proto.v1.IndexInfo;
+import dengine.proto.v1.InterveneRequest;
+import dengine.proto.v1.ListFailedEventsRequest;
 import dengine.proto.v1.PauseRequest;
 import dengine.proto.v1.PurgeRequest;
 import dengine.proto.v1.ReadRowsRequest;
@@ -86,6 +89,26 @@ record Operator(RemoteCallers node) {
     node.call(
         DataToolsGrpc::newBlockingStub,
         tools -> paused ? tools.pause(request) : tools.resume(request));
+  }
+
+  List<FailedEventPage.Event> failedEvents(String service) {
+    var request = ListFailedEventsRequest.newBuilder().setService(service).setLimit(10).build();
+    return node.call(ServiceToolsGrpc::newBlockingStub, tools -> tools.listFailedEvents(request))
+        .getEventsList();
+  }
+
+  void retryEvent(String service, FailedEventPage.Event event) {
+    var request = InterveneRequest.newBuilder().setService(service);
+    request.getRetryEventsBuilder().setConsumer(event.getConsumer()).addIds(event.getId());
+    node.call(ServiceToolsGrpc::newBlockingStub, tools -> tools.intervene(request.build()));
+  }
+
+  /// Ends the backoff of a failed timer, unless the timer has already succeeded.
+  void retryTimer(String service, String id) {
+    var request = InterveneRequest.newBuilder().setService(service).setRetryTimer(id).build();
+    node.call(
+        ServiceToolsGrpc::newBlockingStub,
+        tools -> node.describe(service).getFailedTimers() == 0 || tools.intervene(request) != null);
   }
 
   /// Erases old results and events from the replicated state, and from the files of this node.

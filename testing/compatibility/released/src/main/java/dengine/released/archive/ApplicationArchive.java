@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /// The data of an application with a state machine or services, which [ApplicationMain] opens.
 ///
-/// @param application `ledger`, `catalog`, `library`, `desk`, `museum`, `turnstile` or `hotel`
+/// @param application its name in the tasks of [ApplicationMain], such as `library`
 record ApplicationArchive(String application, Layout layout) implements Archive {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(8);
@@ -33,6 +33,7 @@ record ApplicationArchive(String application, Layout layout) implements Archive 
           "-XX:TieredStopAtLevel=1",
           "-XX:+UseSerialGC",
           "-Ddengine.test.insecurePasswordHashing=true",
+          "-Dorg.springframework.boot.logging.LoggingSystem=none",
           "-Djava.io.tmpdir=.");
 
   @Override
@@ -81,7 +82,8 @@ record ApplicationArchive(String application, Layout layout) implements Archive 
         Stream.concat(Stream.of(task, facts.toString()), layout.storesAndAddresses())
             .toArray(String[]::new);
     List<String> options = new ArrayList<>(JVM_OPTIONS);
-    options.addAll(List.of("-cp", classPathIn(workspace)));
+    options.addAll(Workspace.SAFE_COMPILER);
+    options.addAll(List.of("-Ddengine.root=" + Workspace.ROOT, "-cp", classPathIn(workspace)));
     Launcher java = Launcher.java(options, ApplicationMain.class.getName(), arguments);
     try (ChildProcess process = workspace.isolate(java).logTo(log).start()) {
       if (!process.exitsWithin(TIMEOUT) || process.awaitExit() != 0) {

@@ -59,6 +59,14 @@ public final class Archives {
           Layout.inMemory(21857, 21858, 21859).withRocksDbOn(21858),
           Layout.restored(21860).withRocksDbOn(21860));
 
+  /// The node was restored from memory to RocksDB, and its backup is restored to memory again.
+  private static final Application LAUNDRY =
+      new Application(
+          "jobs", "laundry", Layout.inMemory(21861).withRocksDbOn(21861), Layout.restored(21862));
+
+  private static final Application BASKETS =
+      new Application("sessions", "baskets", Layout.inMemory(21863), null);
+
   /// The archive `PREFIX-killed`, and `PREFIX-backup` if there is a layout to restore it to.
   private record Application(String prefix, String name, Layout layout, @Nullable Layout restored) {
 
@@ -86,7 +94,7 @@ public final class Archives {
 
   private Archives() {}
 
-  /// The archives of a release. Releases from 0.7.0 on have those that [#record] writes.
+  /// The archives of a release. Releases after 0.8.0 have those that [#record] writes.
   public static Map<String, Archive> of(String version) {
     return switch (version) {
       case "0.1.0" ->
@@ -103,7 +111,9 @@ public final class Archives {
       case "0.4.0" -> fourthRelease();
       case "0.5.0" -> fifthRelease();
       case "0.6.0" -> sixthRelease();
-      default -> seventhRelease();
+      case "0.7.0" -> seventhRelease();
+      case "0.8.0" -> eighthRelease();
+      default -> recorded();
     };
   }
 
@@ -131,7 +141,9 @@ public final class Archives {
     for (Application application : SINCE_SIXTH_RELEASE) {
       application.record(release, scratch);
     }
-    HOTEL.record(release, scratch);
+    for (Application application : List.of(HOTEL, LAUNDRY, BASKETS)) {
+      application.record(release, scratch);
+    }
     CodecArchive.record(release.resolve("codec-json"));
   }
 
@@ -183,6 +195,27 @@ public final class Archives {
     Map<String, Archive> archives = sixthRelease();
     archives.put("continuous-backup", store(Layout.restored(21856)));
     HOTEL.addTo(archives);
+    return archives;
+  }
+
+  /// Later releases can neither restore several members nor readmit a directory.
+  private static Map<String, Archive> eighthRelease() {
+    Map<String, Archive> archives = recorded();
+    archives.put(
+        "restored-members",
+        new ApplicationArchive(
+            "laundry", Layout.inMemory(21864, 21865, 21866).withRocksDbOn(21865)));
+    archives.put(
+        "readmitted-killed",
+        new ApplicationArchive(
+            "laundry", Layout.inMemory(21867, 21868, 21869).withRocksDbOn(21868)));
+    return archives;
+  }
+
+  private static Map<String, Archive> recorded() {
+    Map<String, Archive> archives = seventhRelease();
+    LAUNDRY.addTo(archives);
+    BASKETS.addTo(archives);
     return archives;
   }
 

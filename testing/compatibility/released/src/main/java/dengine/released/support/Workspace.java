@@ -21,6 +21,13 @@ public final class Workspace implements AutoCloseable {
   /// The `dengine` command of this build.
   public static final Path LAUNCHER = ROOT.resolve("bin/dengine").toAbsolutePath();
 
+  /// The JVM options without which an application's node takes no backups.
+  public static final List<String> SAFE_COMPILER =
+      List.of(
+          "-XX:+IgnoreUnrecognizedVMOptions",
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-ReduceAllocationMerges");
+
   private final Path directory;
   private final List<Server> servers = new ArrayList<>();
 
