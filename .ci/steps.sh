@@ -450,11 +450,12 @@ upgrade() {
   testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --hold yes
 }
 
-# Repeats that upgrade with TLS, once with a cluster version that rises automatically, and once with a held one.
+# Repeats that upgrade with TLS, once with a cluster version that rises automatically, and once with a held one. The first run has
+# the optimizing compiler, so its nodes do not start without the JVM options in the changelog.
 upgrade-variants() {
   local old
   old=$(testing/compatibility/released/build-release "$1")
-  testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --tls --hold no
+  testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --tls --hold no --c2
   testing/faults/chaos/run upgrade --from "$old/bin/dengine" --seed 1 --tls --hold yes
 }
 

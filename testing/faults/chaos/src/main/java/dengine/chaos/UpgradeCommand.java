@@ -109,6 +109,13 @@ final class UpgradeCommand implements Callable<Integer> {
   boolean tls;
 
   @Option(
+      names = "--c2",
+      description =
+          "Let the nodes use the optimizing compiler. They then depend on the JVM options in the "
+              + "changelog, and the run takes longer.")
+  boolean c2;
+
+  @Option(
       names = "--seed",
       paramLabel = "N",
       showDefaultValue = Help.Visibility.NEVER,
@@ -118,6 +125,9 @@ final class UpgradeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     ProcessCluster.Setup setup = ProcessCluster.Setup.fromProperties().withoutProxies();
+    if (c2) {
+      setup = setup.withJvmOptions(setup.jvmOptions() + " -XX:TieredStopAtLevel=4");
+    }
     System.out.println("upgrade: seed " + seed + ", data and logs in " + setup.directory());
     try (ProcessCluster cluster = ProcessCluster.create(setup)) {
       ChaosReport report = new Run(cluster, setup).run();

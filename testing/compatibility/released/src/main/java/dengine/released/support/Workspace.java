@@ -21,7 +21,7 @@ public final class Workspace implements AutoCloseable {
   /// The `dengine` command of this build.
   public static final Path LAUNCHER = ROOT.resolve("bin/dengine").toAbsolutePath();
 
-  /// The JVM options without which an application's node takes no backups.
+  /// The JVM options that the manual requires if an application's node takes backups.
   public static final List<String> SAFE_COMPILER =
       List.of(
           "-XX:+IgnoreUnrecognizedVMOptions",
