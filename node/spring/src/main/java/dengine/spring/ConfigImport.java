@@ -80,8 +80,11 @@ final class ConfigImport extends ConfigDataResource {
         .filter(ConfigurationPropertySources::isAttachedConfigurationPropertySource)
         .forEach(view -> local.remove(view.getName()));
     List<ConfigurationPropertySource> sources = new ArrayList<>();
-    ConfigurationPropertySources.from(local)
-        .forEach(source -> sources.add(source.filter(ConfigImport::isNeeded)));
+    boolean embedsNode = NodeIsConfigured.propertyIn(environment).isPresent();
+    for (ConfigurationPropertySource source : ConfigurationPropertySources.from(local)) {
+      var used = embedsNode ? RemoteEndpoints.withoutVariable(source) : source;
+      sources.add(used.filter(ConfigImport::isNeeded));
+    }
     return new Binder(sources, new PropertySourcesPlaceholdersResolver(local))
         .bindOrCreate("dengine", DEngineProperties.class);
   }

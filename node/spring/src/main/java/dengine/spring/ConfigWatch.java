@@ -42,7 +42,8 @@ final class ConfigWatch implements SmartLifecycle {
     DEngineProperties connection = ConfigImport.connectionIn(environment);
     if (connection.config().watch()) {
       GrpcClient client =
-          GrpcClientAutoConfiguration.connect(connection, environment, builder -> {});
+          GrpcClientAutoConfiguration.connect(
+              connection.endpoints(), connection, environment, builder -> {});
       BackgroundTasks tasks = new BackgroundTasks("dengine-config");
       stopping = () -> tasks.close(client::close); // also closes the caches
       imports.forEach(location -> watch(location, client, tasks));

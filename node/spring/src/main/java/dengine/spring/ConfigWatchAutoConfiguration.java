@@ -11,7 +11,7 @@ import org.springframework.util.ClassUtils;
 
 /// Follows imported configuration, and refreshes beans if Spring Cloud Context is present.
 @AutoConfiguration
-@Conditional(PropertyHasText.Endpoints.class)
+@Conditional(RemoteEndpoints.AreSet.class)
 final class ConfigWatchAutoConfiguration {
 
   @Bean

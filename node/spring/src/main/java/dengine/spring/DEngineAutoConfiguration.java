@@ -40,7 +40,10 @@ final class DEngineAutoConfiguration {
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
   static BeanFactoryPostProcessor dengineUnknownVariables(Environment environment) {
-    return beans -> UnknownVariables.warn(environment);
+    return beans -> {
+      UnknownVariables.check(environment);
+      RemoteEndpoints.logIfIgnored(environment, beans);
+    };
   }
 
   /// Lazy, because only an application with an embedded node has one.
@@ -71,12 +74,12 @@ final class DEngineAutoConfiguration {
   /// An engine is configured whose classes are not there, or are of a newer Java. As a
   /// post-processor, it fails before an application bean can report a missing client instead.
   @Configuration(proxyBeanMethods = false)
-  @Conditional(PropertyHasText.Directory.class)
+  @Conditional(NodeIsConfigured.class)
   @ConditionalOnMissingClass("dengine.embedded.EmbeddedEngine")
   static final class EngineIsMissing implements BeanPostProcessor {
 
     EngineIsMissing(Environment environment) {
-      String property = PropertyHasText.Directory.propertyIn(environment);
+      String property = NodeIsConfigured.propertyIn(environment).orElseThrow();
       throw DEngineProperties.invalid(
           property,
           Binder.get(environment).bind(property, String.class).orElse(""),

@@ -157,7 +157,6 @@ record DEngineProperties(
   /// @param address The host:port at which other members reach this node. Set it when the node
   ///     joins an existing cluster or bootstraps a single-node cluster.
   /// @param join host:port of one or more members of an existing cluster that this node joins.
-  /// @param clusterId Id of the cluster. By default, it is discovered or derived from the members.
   /// @param memory Memory budget from which the engine derives its limits, at least 64MB. Defaults
   ///     to the whole heap.
   /// @param autoUpgrade Whether the cluster version rises automatically once all members support a
@@ -176,7 +175,6 @@ record DEngineProperties(
       @DefaultValue List<String> members,
       @Nullable String address,
       @DefaultValue List<String> join,
-      @Nullable Long clusterId,
       @Nullable DataSize memory,
       @Nullable Boolean autoUpgrade,
       @Nullable Boolean autoRepair,
@@ -280,18 +278,6 @@ record DEngineProperties(
           "permitted: 0 to " + MAX_READINESS_DAYS + "d");
     }
     return readinessTimeout;
-  }
-
-  /// Rejects endpoints combined with an embedded node: each component would have to pick a client.
-  ///
-  /// @param nodeProperty the property that enables the embedded node
-  void requireNoEndpoints(String nodeProperty) {
-    if (!endpoints.isEmpty()) {
-      throw invalid(
-          "dengine.endpoints",
-          String.join(",", endpoints),
-          nodeProperty + " is also set; leave one of the two empty");
-    }
   }
 
   private static @Nullable String nonBlank(@Nullable String text) {

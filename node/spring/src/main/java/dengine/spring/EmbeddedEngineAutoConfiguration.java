@@ -9,6 +9,7 @@ import dengine.machine.Service;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -69,8 +70,9 @@ final class EmbeddedEngineAutoConfiguration {
       ObjectProvider<EngineConfigCustomizer> customizers,
       ObjectProvider<Service<?, ?>> services,
       ObjectProvider<BuiltInService> builtIn,
-      EventConsumers consumers) {
-    properties.requireNoEndpoints(PropertyHasText.Directory.propertyIn(environment));
+      EventConsumers consumers,
+      ListableBeanFactory beans) {
+    requireNoEndpoints(environment, beans);
     List<Service<?, ?>> all = new ArrayList<>(services.orderedStream().toList());
     Stream.concat(
             builtIn.stream().map(BuiltInService::service), consumers.requiredServices().stream())
@@ -78,6 +80,18 @@ final class EmbeddedEngineAutoConfiguration {
         .forEach(all::add);
     return new EngineProperties(properties, environment, directory, probe, customizers)
         .startEngine(all);
+  }
+
+  /// With both remote servers and an embedded store, each component would have to pick a client.
+  private static void requireNoEndpoints(Environment environment, ListableBeanFactory beans) {
+    List<String> endpoints = RemoteEndpoints.of(environment, beans);
+    if (!endpoints.isEmpty()) {
+      throw DEngineProperties.invalid(
+          "dengine.endpoints",
+          String.join(",", endpoints),
+          NodeIsConfigured.propertyIn(environment).orElse("dengine.embedded.directory")
+              + " is also set; leave one of the two empty");
+    }
   }
 
   @Bean

@@ -6,7 +6,9 @@ import dengine.api.Client;
 import dengine.api.Lifecycle;
 import dengine.client.GrpcClient;
 import dengine.client.Tracing;
+import java.util.List;
 import java.util.function.Consumer;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -20,19 +22,25 @@ import org.springframework.core.env.Environment;
 final class GrpcClientAutoConfiguration {
 
   @Bean
-  @Conditional(PropertyHasText.Endpoints.class)
+  @Conditional(RemoteEndpoints.AreSet.class)
   @ConditionalOnMissingBean(Client.class)
   GrpcClient dengineClient(
-      DEngineProperties properties, Environment environment, ObjectProvider<Tracing> tracing) {
-    return connect(properties, environment, builder -> tracing.ifUnique(builder::tracing));
+      DEngineProperties properties,
+      Environment environment,
+      ListableBeanFactory beans,
+      ObjectProvider<Tracing> tracing) {
+    List<String> endpoints = RemoteEndpoints.of(environment, beans);
+    return connect(
+        endpoints, properties, environment, builder -> tracing.ifUnique(builder::tracing));
   }
 
   static GrpcClient connect(
+      List<String> endpoints,
       DEngineProperties properties,
       Environment environment,
       Consumer<GrpcClient.Builder> customizer) {
-    GrpcClient.Builder builder = builder(String.join(",", properties.endpoints()));
-    var settings = new ConnectionSettings(properties, environment, properties.endpoints());
+    GrpcClient.Builder builder = builder(String.join(",", endpoints));
+    var settings = new ConnectionSettings(properties, environment, endpoints);
     settings.deadline(builder::deadline);
     settings.serverName(builder::serverName);
     customizer.accept(builder);

@@ -45,7 +45,8 @@ final class InitialConfigLoad
       return;
     }
     try (GrpcClient client =
-        GrpcClientAutoConfiguration.connect(properties, environment, builder -> {})) {
+        GrpcClientAutoConfiguration.connect(
+            properties.endpoints(), properties, environment, builder -> {})) {
       for (ConfigImport location : imports) {
         try {
           boolean waitsLonger = !location.optional && properties.deadline() == null;

@@ -219,15 +219,6 @@ final class NodeSettings {
       throw invalid(PREFIX + "node-id", id, "permitted: 1 or more");
     }
     add(NODE_ID, PREFIX + "node-id", id);
-    Long cluster = embedded.clusterId();
-    if (cluster != null) {
-      if (cluster == 0) {
-        throw invalid(PREFIX + "cluster-id", cluster, "permitted: any other number");
-      }
-      add(
-          "cluster.cluster_id",
-          new Given(PREFIX + "cluster-id", cluster.toString(), Long.toHexString(cluster)));
-    }
     if (!embedded.join().isEmpty()) {
       add(JOIN, PREFIX + "join", String.join(",", embedded.join()));
     }

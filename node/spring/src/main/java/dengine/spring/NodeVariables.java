@@ -167,8 +167,7 @@ record NodeVariables(Variables variables) {
     @Override
     public ConditionOutcome getMatchOutcome(
         ConditionContext context, AnnotatedTypeMetadata metadata) {
-      ConditionOutcome byProperty =
-          new PropertyHasText.Directory().getMatchOutcome(context, metadata);
+      ConditionOutcome byProperty = new NodeIsConfigured().getMatchOutcome(context, metadata);
       boolean byVariable =
           !byProperty.isMatch()
               && !hasClient(context)

@@ -8,7 +8,7 @@ import dengine.spring.DEngineProperties.ReplicatedService;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -39,10 +39,12 @@ final class RemoteServiceBeans implements BeanDefinitionRegistryPostProcessor {
         .forEach(
             (name, service) ->
                 registry.registerBeanDefinition(
-                    "dengineRemoteService." + name, define((BeanFactory) registry, name, service)));
+                    "dengineRemoteService." + name,
+                    define((ListableBeanFactory) registry, name, service)));
   }
 
-  private RootBeanDefinition define(BeanFactory beans, String name, ReplicatedService service) {
+  private RootBeanDefinition define(
+      ListableBeanFactory beans, String name, ReplicatedService service) {
     Class<?> events = Objects.requireNonNullElse(service.events(), Void.class);
     RootBeanDefinition client = new RootBeanDefinition();
     client.setTargetType(ResolvableType.forClassWithGenerics(ReplicaClient.class, events));
@@ -54,16 +56,17 @@ final class RemoteServiceBeans implements BeanDefinitionRegistryPostProcessor {
   }
 
   private ReplicaClient<?> connect(
-      BeanFactory beans, String name, Class<?> events, List<String> own) {
+      ListableBeanFactory beans, String name, Class<?> events, List<String> own) {
     DEngineProperties properties = beans.getBean(DEngineProperties.class);
-    List<String> endpoints = own.isEmpty() ? properties.endpoints() : own;
+    List<String> shared = RemoteEndpoints.of(environment, beans);
+    List<String> endpoints = own.isEmpty() ? shared : own;
     ReplicaClient.Builder<?> builder = builder(name, events, String.join(",", endpoints));
     var settings = new ConnectionSettings(properties, environment, endpoints);
     settings.deadline(builder::deadline);
     settings.serverName(builder::serverName);
     beans.getBeanProvider(Tracing.class).ifUnique(builder::tracing);
     // The password of one cluster must not be sent to another.
-    if (properties.endpoints().isEmpty() || properties.endpoints().equals(endpoints)) {
+    if (shared.isEmpty() || shared.equals(endpoints)) {
       settings.credentials(builder::user, builder::user, builder::allowPlaintextPassword);
     }
     return settings.connect(builder::tls, builder::connect);

@@ -1,18 +1,15 @@
 package dengine.spring;
 
-import static dengine.spring.DEngineProperties.invalid;
-
-import dengine.server.config.ConfigException;
 import dengine.server.config.EffectiveSetting;
 import dengine.server.config.ServerConfig;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
@@ -25,7 +22,6 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
-import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
@@ -36,15 +32,20 @@ final class SettingProperties {
 
   static final String PREFIX = "dengine.embedded.";
 
-  private static final List<String> KEYS =
+  static final List<String> KEYS =
       ServerConfig.defaults().effective().stream().map(EffectiveSetting::key).toList();
 
-  private static final Set<ConfigurationPropertyName> SECTIONS =
-      KEYS.stream()
-          .map(key -> name(key.substring(0, key.indexOf('.'))))
-          .collect(Collectors.toUnmodifiableSet());
+  private static final ConfigurationPropertyName ROOT =
+      ConfigurationPropertyName.of("dengine.embedded");
 
-  private static final Pattern SUGGESTION = Pattern.compile("did you mean (\\S+)\\?");
+  /// The short properties and the long forms. Their dashes do not count in a comparison.
+  private static final Set<ConfigurationPropertyName> NAMES =
+      Stream.concat(
+              KEYS.stream(),
+              Stream.of(DEngineProperties.Embedded.class.getRecordComponents())
+                  .map(component -> component.getName().toLowerCase(Locale.ROOT)))
+          .map(SettingProperties::name)
+          .collect(Collectors.toUnmodifiableSet());
 
   private SettingProperties() {}
 
@@ -84,61 +85,42 @@ final class SettingProperties {
     return "";
   }
 
-  /// Unlike Spring Boot's check, this covers environment variables and system properties.
+  /// Unlike Spring Boot's check, this covers system properties. Variables are left to
+  /// [UnknownVariables].
   private static void rejectUnknown(ConfigurationPropertySource source) {
-    if (!(source instanceof IterableConfigurationPropertySource names)) {
-      return;
-    }
-    boolean variables = source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
-    for (ConfigurationPropertyName name : names) {
-      if (isInSection(name) && !isKnown(name, variables)) {
-        throw unknown(name);
+    if (source instanceof IterableConfigurationPropertySource names
+        && !(source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource)) {
+      for (ConfigurationPropertyName name : names) {
+        ConfigurationProperty property = source.getConfigurationProperty(name);
+        if (property != null) {
+          rejectUnknown(property);
+        }
       }
     }
   }
 
-  private static RuntimeException unknown(ConfigurationPropertyName name) {
-    String advice =
-        similarKey(name.toString().substring(PREFIX.length()).replace('-', '_'))
-            .map(key -> "did you mean " + property(key) + "?")
-            .orElse("docs/spring-boot.md and docs/configuration.md list the settings");
-    // The value may be a secret that was put in the wrong place.
-    return invalid(name.toString(), "(hidden)", "there is no such setting; " + advice);
-  }
-
-  /// The suggestion that the same mistake gets in a configuration file.
-  private static Optional<String> similarKey(String key) {
-    try {
-      ServerConfig.builder().set(key, "").build();
-      return Optional.empty();
-    } catch (ConfigException rejected) {
-      return SUGGESTION
-          .matcher(rejected.problems().get(0))
-          .results()
-          .map(m -> m.group(1))
-          .findAny();
+  private static void rejectUnknown(ConfigurationProperty property) {
+    ConfigurationPropertyName name = property.getName();
+    if (ROOT.isAncestorOf(name)) {
+      int last = name.getNumberOfElements() - 1;
+      if (!NAMES.contains(name.isNumericIndex(last) ? name.chop(last) : name)) {
+        throw UnknownSettings.forProperty(name, String.valueOf(property.getValue()));
+      }
     }
   }
 
-  private static boolean isKnown(ConfigurationPropertyName name, boolean variable) {
-    int size = name.getNumberOfElements();
-    ConfigurationPropertyName whole = name.isNumericIndex(size - 1) ? name.chop(size - 1) : name;
-    if (KEYS.stream().map(SettingProperties::name).anyMatch(whole::equals)) {
-      return true;
-    }
-    // A variable may have an underscore for each dash, which Spring Boot lists as a dot.
-    return variable
-        && (whole.equals(name("cluster.id")) // the short property cluster-id
-            || KEYS.stream().map(key -> name(key.replace('_', '.'))).anyMatch(whole::equals));
+  /// The variable for a setting's key.
+  static String variable(String key) {
+    return property(key).replace("-", "").replace('.', '_').toUpperCase(Locale.ROOT);
   }
 
-  /// Whether a variable is in a section of the settings, where [#read] rejects unknown names.
-  static boolean isInSection(String variable) {
-    return isInSection(ConfigurationPropertyName.adapt(variable, '_'));
-  }
-
-  private static boolean isInSection(ConfigurationPropertyName name) {
-    return SECTIONS.stream().anyMatch(section -> section.isAncestorOf(name));
+  /// Whether Spring Boot reads a long form from a variable. It also accepts an underscore for each
+  /// dash, and the index of a list.
+  static boolean isVariable(String name) {
+    String whole = name.replaceFirst("_\\d+$", "");
+    return KEYS.stream()
+        .flatMap(key -> Stream.of(variable(key), variable(key.replace('_', '.'))))
+        .anyMatch(whole::equals);
   }
 
   private static ConfigurationPropertyName name(String key) {
@@ -146,26 +128,11 @@ final class SettingProperties {
   }
 
   /// Keeps Spring Boot from rejecting the long forms, which [DEngineProperties] does not bind,
-  /// and replaces its errors for a misspelled name and for a hexadecimal cluster id.
+  /// and replaces its error for a misspelled name.
   static final class LongFormExemption extends AbstractBindHandler {
 
     LongFormExemption(BindHandler parent) {
       super(parent);
-    }
-
-    @Override
-    public @Nullable Object onFailure(
-        ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
-        throws Exception {
-      if (name.equals(name("cluster_id")) && error instanceof ConversionFailedException failed) {
-        throw invalid(
-            name.toString(),
-            String.valueOf(failed.getValue()),
-            "this property is a decimal number; for a hexadecimal id, as the tools print it, set "
-                + property("cluster.cluster_id")
-                + " instead");
-      }
-      return super.onFailure(name, target, context, error);
     }
 
     @Override
@@ -178,15 +145,9 @@ final class SettingProperties {
       try {
         super.onFinish(name, target, context, result);
       } catch (UnboundConfigurationPropertiesException unbound) {
-        Set<ConfigurationProperty> unknown =
-            unbound.getUnboundProperties().stream()
-                .filter(property -> !isInSection(property.getName()))
-                .collect(Collectors.toSet());
-        for (ConfigurationProperty property : new TreeSet<>(unknown)) {
-          if (property.getName().toString().startsWith(PREFIX)) {
-            throw unknown(property.getName());
-          }
-        }
+        Set<ConfigurationProperty> unknown = new TreeSet<>(unbound.getUnboundProperties());
+        unknown.forEach(SettingProperties::rejectUnknown);
+        unknown.removeIf(property -> ROOT.isAncestorOf(property.getName()));
         if (!unknown.isEmpty()) {
           throw new UnboundConfigurationPropertiesException(unknown);
         }

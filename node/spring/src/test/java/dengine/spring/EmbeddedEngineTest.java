@@ -170,7 +170,6 @@ class EmbeddedEngineTest {
         "node-id=0 | node-id | permitted: 1 or more",
         "join=a:9081 | join | dengine.embedded.address is missing",
         "memory=1MB | memory | (64 MiB) to",
-        "cluster-id=0 | cluster-id | permitted: any other number",
       })
   void aWrongPropertyIsNamedWithWhatToDo(String setting, String property, String hint) {
     application()

@@ -206,12 +206,11 @@ class SettingPropertiesTest {
     String other = TestPorts.address();
 
     started(
-        application("members=1=" + other + ",2=" + own, "node-id=2", "cluster-id=-10", "priority=7")
+        application("members=1=" + other + ",2=" + own, "node-id=2", "priority=7")
             .withPropertyValues("dengine.deadline=2h"),
         node -> {
           assertThat(node.config().members())
               .containsExactly(MemberAddress.voter(1, other), MemberAddress.voter(2, own));
-          assertThat(node.config().effectiveClusterId()).isEqualTo(-10);
           assertThat(node.config().deadline()).isEqualTo(Duration.ofHours(2));
           assertThat(settings(node).listenAddress()).hasToString(own);
           assertThat(settings(node).priority()).isEqualTo(7);
@@ -303,7 +302,7 @@ class SettingPropertiesTest {
                 "DENGINE_EMBEDDED_LIMITS_MAX_TXN_OPS", "17",
                 "DENGINE_EMBEDDED_SECURITY_TLS_PEERNAMES_0", "a",
                 "DENGINE_EMBEDDED_SECURITY_TLS_PEERNAMES_1", "b",
-                "DENGINE_EMBEDDED_CLUSTER_ID", "10",
+                "DENGINE_EMBEDDED_CLUSTER_CLUSTERID", "a",
                 "DENGINE_EMBEDDED_SERVICE_HOST", "set by Kubernetes")),
         node -> {
           assertThat(node.config().raft().electionTimeout()).isEqualTo(Duration.ofMillis(700));
@@ -311,14 +310,6 @@ class SettingPropertiesTest {
           assertThat(node.config().tls().peerNames()).containsExactly("a", "b");
           assertThat(node.config().effectiveClusterId()).isEqualTo(10);
         });
-  }
-
-  @Test
-  void aMisspelledVariableIsRejected() {
-    fails(
-        variables(Map.of("DENGINE_EMBEDDED_CLUSTER_PRIORTY", "3")),
-        "Property dengine.embedded.cluster.priorty with",
-        "no such setting");
   }
 
   @Test
@@ -383,7 +374,6 @@ class SettingPropertiesTest {
     "embedded.zone, a, cluster.zone",
     "embedded.priority, 1, cluster.priority",
     "embedded.node-id, 1, cluster.node-id",
-    "embedded.cluster-id, 1, cluster.cluster-id",
     "embedded.auto-upgrade, true, cluster.auto-upgrade",
     "embedded.auto-repair, true, cluster.auto-repair",
     "embedded.directory, data, cluster.db-root-dir",

@@ -118,23 +118,52 @@ class StartupMessagesTest {
     }
   }
 
-  @Test
-  void aHexadecimalIdInTheShortPropertyNamesTheLongForm() {
-    FailureAnalysis report = report(application("dengine.embedded.cluster-id=345eb967d44686b7"));
-
-    assertThat(report.getDescription())
-        .startsWith("dengine.embedded.cluster-id = \"345eb967d44686b7\": ")
-        .contains("decimal", "dengine.embedded.cluster.cluster-id");
-  }
-
   @ParameterizedTest
-  @CsvSource({"10, 10", "0x10, 16"})
-  void theShortClusterIdKeepsItsMeaning(String written, long id) {
-    application("dengine.embedded.cluster-id=" + written)
+  @CsvSource({"26, 1a", "0x10, 10", "-1, ffffffffffffffff", "345eb967d44686b7, 345eb967d44686b7"})
+  void theFormerShortClusterIdNamesTheLineWithTheSameId(String written, String id) {
+    String line = "dengine.embedded.cluster.cluster-id=" + id;
+
+    FailureAnalysis report = report(application("dengine.embedded.cluster-id=" + written));
+
+    assertThat(report.getDescription()).contains("replace it with " + line + " ");
+    application(line)
         .run(
             context ->
                 assertThat(context.getBean(EmbeddedEngine.class).config().effectiveClusterId())
-                    .isEqualTo(id));
+                    .isEqualTo(Long.parseUnsignedLong(id, 16)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CLUSTER_ID, replace it with DENGINE_EMBEDDED_CLUSTER_CLUSTERID=1a",
+    "CLUSTERID, replace it with DENGINE_EMBEDDED_CLUSTER_CLUSTERID=1a",
+    "MEMBER, did you mean DENGINE_EMBEDDED_MEMBERS?",
+    "DIRECTROY, did you mean DENGINE_EMBEDDED_DIRECTORY?",
+    "NODE_IDS, did you mean DENGINE_EMBEDDED_NODEID?",
+    "CLUSTER_PRIORTY, did you mean DENGINE_EMBEDDED_CLUSTER_PRIORITY?",
+    "MEMBER_PATTERN, did you mean DENGINE_EMBEDDED_CLUSTER_MEMBERPATTERN?",
+    "MEMBERPATTERN, did you mean DENGINE_EMBEDDED_CLUSTER_MEMBERPATTERN?",
+    "_CLUSTER__MEMBER_PATTERN, did you mean DENGINE_EMBEDDED_CLUSTER_MEMBERPATTERN?",
+    "HTTP_PORT, docs/configuration.md"
+  })
+  void anUnknownVariableOfTheNodeNamesItsReplacement(String suffix, String advice) {
+    String variable = "DENGINE_EMBEDDED_" + suffix;
+
+    FailureAnalysis report =
+        report(
+            VariablesTest.with(Map.of(variable, "26"))
+                .withPropertyValues("dengine.embedded.directory=" + data));
+
+    assertThat(report.getDescription()).contains(variable, advice);
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  void anUnknownSystemPropertyOfTheNodeIsRejected() {
+    FailureAnalysis report =
+        report(application().withSystemProperties("dengine.embedded.member=1=127.0.0.1:1"));
+
+    assertThat(report.getDescription()).contains("did you mean dengine.embedded.members?");
   }
 
   @ParameterizedTest

@@ -3,6 +3,7 @@ package dengine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Client;
+import dengine.client.GrpcClient;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedNode;
 import dengine.embedded.MemberAddress;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /// The environment variables that the manual names, in an application with the starter.
@@ -78,7 +80,7 @@ class VariablesTest {
   void theOtherVariablesOfTheManualAndOfKubernetesDoNotAffectANode() throws IOException {
     Map<String, String> variables = new HashMap<>(SERVICE_LINKS);
     namesInTheManual().stream()
-        .filter(name -> !name.matches(".*__.*|DENGINE_(CONFIG|ENDPOINTS|EMBEDDED_.*)"))
+        .filter(name -> !name.matches(".*__.*|DENGINE_(CONFIG|EMBEDDED_.*)"))
         .forEach(name -> variables.put(name, "something else"));
     variables.put("DENGINE_ALLOW_PLAINTEXT_PASSWORD", "true"); // also a property, so it is parsed
     variables.put("DENGINE_BACKUP_DIRECTORY", "a placeholder of the application");
@@ -86,6 +88,65 @@ class VariablesTest {
     with(variables)
         .withPropertyValues("dengine.embedded.directory=" + files)
         .run(context -> assertThat(context.getBean(Client.class).put("a", "b")).isPositive());
+  }
+
+  /// An operator's shell, in another directory than the one with the certificates.
+  private static Map<String, String> exportedForTheCommand() {
+    return new HashMap<>(
+        Map.of(
+            "DENGINE_ENDPOINTS", TestPorts.address(),
+            "DENGINE_USER", "root",
+            "DENGINE_TLS_CA", "pki/ca.crt",
+            "DENGINE_CERT", "pki/root.crt",
+            "DENGINE_KEY", "pki/root.key"));
+  }
+
+  @Test
+  void theVariablesOfTheCommandDoNotAffectAnyKindOfNode() throws IOException {
+    var shell = with(exportedForTheCommand());
+    Map<String, String> pod = exportedForTheCommand();
+    pod.put("DENGINE_CONFIG", settings("").toString());
+
+    for (ApplicationContextRunner application :
+        List.of(
+            shell.withPropertyValues("dengine.embedded.temporary=true"),
+            shell
+                .withPropertyValues("dengine.embedded.directory=" + files.resolve("replica"))
+                .withBean(ReplicaTest.Counter.class),
+            shell.withBean(EmbeddedEngine.class, () -> EmbeddedEngine.start(files.resolve("own"))),
+            with(pod).withUserConfiguration(EventConsumerTest.Shop.class))) {
+      application.run(
+          context ->
+              assertThat(context)
+                  .hasSingleBean(EmbeddedNode.class)
+                  .doesNotHaveBean(GrpcClient.class));
+    }
+  }
+
+  @Test
+  void anEmbeddedApplicationImportsNothingFromTheServersOfTheCommand() {
+    with(exportedForTheCommand())
+        .withPropertyValues("dengine.embedded.temporary=true")
+        .run(
+            context ->
+                assertThat(ConfigImport.connectionIn(context.getEnvironment()).endpoints())
+                    .isEmpty());
+  }
+
+  @Test
+  void aReplicaUsesTheVariableIfAPropertyRefersToIt() {
+    with(Map.of("DENGINE_ENDPOINTS", TestPorts.address()))
+        .withInitializer(
+            context ->
+                context
+                    .getEnvironment()
+                    .getPropertySources()
+                    .addLast(
+                        new MapPropertySource(
+                            "file", Map.of("dengine.endpoints", "${DENGINE_ENDPOINTS}"))))
+        .withPropertyValues("dengine.embedded.temporary=true")
+        .withBean(ReplicaTest.Counter.class)
+        .run(context -> assertThat(context).hasSingleBean(GrpcClient.class));
   }
 
   @ParameterizedTest
