@@ -2,6 +2,7 @@ package dengine.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
 
 import dengine.api.ClosedException;
@@ -12,16 +13,27 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.PermissionDeniedException;
 import dengine.api.RateLimitedException;
 import dengine.api.ResultUnavailableException;
+import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
+import dengine.api.service.Query;
 import dengine.api.service.ServiceFailedException;
+import dengine.client.ReplicaClient;
+import dengine.embedded.EmbeddedEngine;
+import dengine.fixtures.TestPorts;
+import dengine.machine.Service;
+import dengine.machine.Table;
+import dengine.server.config.ServerConfig;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.web.reactive.WebFluxAutoConfiguration;
 import org.springframework.boot.autoconfigure.web.reactive.error.ErrorWebFluxAutoConfiguration;
@@ -57,7 +69,7 @@ class HttpStatusTest {
           new KeyReusedException(SECRET), 422,
           new ClusterUnavailableException(SECRET), 503,
           new ClosedException(SECRET), 503,
-          new InvalidRequestException(SECRET), 503,
+          new InvalidRequestException(SECRET), 400,
           new OutcomeUnknownException(SECRET), 504,
           new CompletionException(new OutcomeUnknownException(SECRET)), 504);
 
@@ -128,6 +140,58 @@ class HttpStatusTest {
           var invalid = new InvalidRequestException(SECRET);
           assertThat(respond(context, invalid).getHeader("Retry-After")).isNull();
         });
+  }
+
+  record Items(Table<Integer, String> byId) {}
+
+  record Add(int id) implements Command<Void> {}
+
+  record Count() implements Query<Long> {}
+
+  /// Only node 1 may lead.
+  private static EmbeddedEngine.Builder member(int id, List<String> addresses, Path data) {
+    return EmbeddedEngine.builder(
+            ServerConfig.builder()
+                .set("cluster.node_id", String.valueOf(id))
+                .set("cluster.db_root_dir", data.resolve("node-" + id).toString())
+                .set("cluster.listen_address", addresses.get(id - 1))
+                .set("cluster.initial_cluster", "1=" + addresses.get(0) + ",2=" + addresses.get(1))
+                .set("cluster.priority", id == 1 ? "1" : "0")
+                .set("cluster.serve_clients", "true")
+                .build())
+        .customize(config -> config.withDeadline(Duration.ofSeconds(50)));
+  }
+
+  private static int statusOf(ThrowingCallable call) {
+    return new HttpStatuses().respondTo(catchThrowable(call)).orElseThrow().status();
+  }
+
+  /// The status depends on the messages of other modules, so this test gets them from real nodes.
+  @Test
+  @Tag("medium")
+  void aRequestThatAnOlderReleaseLacksGets503AndInvalidInputGets400(@TempDir Path data) {
+    Service<Items, Void> before = Service.transactional("shop", Items.class);
+    Service<Items, Void> after = before.action(Add.class, (items, add, context) -> {});
+    Service<Items, Void> added =
+        Service.transactional("added", Items.class).action(Add.class, (items, add, context) -> {});
+    List<String> members = List.of(TestPorts.address(), TestPorts.address());
+    var remote = ReplicaClient.builder(members.get(0)).deadline(Duration.ofSeconds(50));
+
+    try (var leader = member(1, members, data).service(before).start();
+        var newer = member(2, members, data).service(after).service(added).start();
+        var shop = remote.service("shop").connect();
+        var missing = remote.service("added").connect()) {
+      leader.waitReady(Duration.ofSeconds(50));
+
+      assertThat(statusOf(() -> newer.service(after).submit(new Add(1)))).isEqualTo(503);
+      assertThat(statusOf(() -> newer.service(added).submit(new Add(1)))).isEqualTo(503);
+      assertThat(statusOf(() -> shop.submit(new Add(1)))).isEqualTo(503);
+      assertThat(statusOf(() -> shop.query(new Count()))).isEqualTo(503);
+      assertThat(statusOf(() -> missing.submit(new Add(1)))).isEqualTo(503);
+      assertThat(statusOf(() -> newer.service(after).submitOnce("k".repeat(2000), new Add(1))))
+          .isEqualTo(400);
+      assertThat(statusOf(() -> leader.client().put("", "value"))).isEqualTo(400);
+    }
   }
 
   @Test
