@@ -103,6 +103,7 @@
     <fastcsv.version>4.4.0</fastcsv.version>
     <!-- 1.86 fails with the Netty 4.1 of Spring Boot 3.5. -->
     <grpc.version>1.83.1</grpc.version>
+    <h2.version>2.3.232</h2.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.annotations.version>2.19.0</jackson.annotations.version>
     <jacoco.version>0.8.14</jacoco.version>
@@ -131,6 +132,7 @@
     <!-- Those of the oldest Spring Boot. -->
     <spring.framework.version>6.2.7</spring.framework.version>
     <spring.integration.version>6.5.0</spring.integration.version>
+    <spring.security.version>6.5.0</spring.security.version>
     <spring.session.version>3.5.0</spring.session.version>
     <servlet.version>6.0.0</servlet.version>
     <!-- Spring Cloud Commons of the release train for the oldest Spring Boot. -->

@@ -7,10 +7,9 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.ObjectInputFilter;
-import java.io.ObjectOutputStream;
-import java.util.HashMap;
+import java.io.OutputStream;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +43,16 @@ final class AttributeCodec {
           "java.sql.Date",
           "java.sql.Time",
           "java.sql.Timestamp",
+          // These three call the destroy methods of a session bean.
+          "org.springframework.beans.factory.annotation.InitDestroyAnnotationBeanPostProcessor",
+          "org.springframework.beans.factory.support.DisposableBeanAdapter",
+          "org.springframework.context.annotation.CommonAnnotationBeanPostProcessor",
           "org.springframework.context.support.DefaultMessageSourceResolvable");
+
+  /// @param bytes the encoding of this copy. It may differ from that of the original, which must
+  ///     not look like a change
+  @SuppressWarnings("ArrayRecordComponent")
+  record Decoded(Object value, byte[] bytes) {}
 
   private final @Nullable ClassLoader loader;
   private final List<String> packages;
@@ -55,36 +63,39 @@ final class AttributeCodec {
     this.packages = Stream.concat(PACKAGES.stream(), packages.stream()).toList();
   }
 
-  Map<String, byte[]> encode(Map<String, Object> values) throws IOException {
-    Map<String, byte[]> attributes = new HashMap<>();
-    for (var value : values.entrySet()) {
-      attributes.put(value.getKey(), encode(value.getKey(), value.getValue()));
-    }
-    return attributes;
-  }
-
-  private static byte[] encode(String name, Object value) throws IOException {
+  byte[] encode(String name, Object value) throws IOException {
     var bytes = new ByteArrayOutputStream();
-    try (var out = new ObjectOutputStream(bytes)) {
-      out.writeObject(value);
-    } catch (IOException unsupported) {
-      throw failure(name, unsupported.toString(), unsupported);
-    }
+    var unused = write(name, value, bytes);
     return bytes.toByteArray();
   }
 
-  Map<String, Object> decode(Map<String, byte[]> attributes) throws IOException {
-    Map<String, Object> values = new HashMap<>();
-    for (var attribute : attributes.entrySet()) {
-      Object value = decode(attribute.getKey(), attribute.getValue());
-      if (value != null) {
-        values.put(attribute.getKey(), value);
-      }
+  /// Returns whether the value has credentials, which are left out.
+  private static boolean write(String name, @Nullable Object value, OutputStream bytes)
+      throws IOException {
+    try (var out = new RedactingOutputStream(bytes)) {
+      out.writeObject(value);
+      return out.hasRedacted();
+    } catch (IOException unsupported) {
+      throw failure(name, unsupported.toString(), unsupported);
     }
-    return values;
   }
 
-  private @Nullable Object decode(String name, byte[] bytes) throws IOException {
+  /// A stored value without its credentials; empty if it has none.
+  Optional<byte[]> redact(String name, byte[] stored) throws IOException {
+    var bytes = new ByteArrayOutputStream();
+    return RedactingOutputStream.mayHaveCredentials(stored)
+            && write(name, read(name, stored), bytes)
+        ? Optional.of(bytes.toByteArray())
+        : Optional.empty();
+  }
+
+  /// Null if the stored value is.
+  @Nullable Decoded decode(String name, byte[] stored) throws IOException {
+    Object value = read(name, stored);
+    return value == null ? null : new Decoded(value, encode(name, value));
+  }
+
+  @Nullable Object read(String name, byte[] bytes) throws IOException {
     Filter filter = new Filter();
     try (var in = new ConfigurableObjectInputStream(new ByteArrayInputStream(bytes), loader)) {
       // A stream's own filter would replace the one that an operator has set for the JVM.
@@ -105,6 +116,7 @@ final class AttributeCodec {
   private boolean allows(Class<?> type) {
     String name = type.getPackageName();
     return name.equals("java.lang")
+        || type.isAnnotation()
         || Enum.class.isAssignableFrom(type)
         || Throwable.class.isAssignableFrom(type)
         || CLASSES.contains(type.getName())

@@ -53,6 +53,11 @@ final class BackgroundTasks {
     }
   }
 
+  /// Drops tasks that are not due yet, and does not wait for the others.
+  void shutdown() {
+    executor.shutdown();
+  }
+
   /// Drops tasks that are not due yet, runs `cleanup`, and waits for the remaining tasks.
   void close(Runnable cleanup) {
     executor.shutdown();

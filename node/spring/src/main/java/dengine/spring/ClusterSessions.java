@@ -14,6 +14,8 @@ import org.springframework.util.ClassUtils;
 /// A request saves only the attributes that it has changed, and only if they and the session still
 /// exist. A slow request therefore cannot undo a logout, or a change of another attribute.
 ///
+/// Inject a `FindByIndexNameSessionRepository` to find and end the sessions of a user.
+///
 /// The sessions are in the built-in service `dengine.sessions`, which remote clients cannot call.
 /// It stores only a hash of each session's id.
 public final class ClusterSessions implements ImportSelector {

@@ -4,25 +4,43 @@ import dengine.api.service.Command;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.Query;
 import dengine.machine.Context;
+import dengine.machine.Rows;
 import dengine.machine.Service;
 import dengine.machine.Table;
+import dengine.machine.TableIndex;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The replicated state of HTTP sessions. Its keys are hashes of the sessions' ids, so no row,
 /// timer, backup or log line has an id. The names of its records and components are stored.
 ///
 /// @param attributes has its own table, so that a request that only keeps a session alive writes a
 ///     small row
-record SessionTables(Table<String, Lifetime> lifetimes, Table<String, Attributes> attributes) {
+/// @param owners has a row for each session with one of the [#IDENTITY] attributes
+record SessionTables(
+    Table<String, Lifetime> lifetimes,
+    Table<String, Attributes> attributes,
+    Table<String, Owner> owners) {
 
   /// The most bytes in the names and values of one session. As JSON, they fit into a row.
   static final int MAX_BYTES = 512 << 10;
+
+  /// The attributes from which Spring Session takes the name of a session's user.
+  static final List<String> IDENTITY =
+      List.of(
+          "org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME",
+          "SPRING_SECURITY_CONTEXT");
+
+  private static final TableIndex BY_USER = TableIndex.on("owners", "user");
 
   private static final Duration LONGEST_TIMEOUT = Duration.ofDays(36_500);
 
@@ -41,7 +59,23 @@ record SessionTables(Table<String, Lifetime> lifetimes, Table<String, Attributes
   }
 
   /// @param values in Java's serialization format, by name
-  record Attributes(Map<String, byte[]> values) {}
+  record Attributes(Map<String, byte[]> values) {
+
+    /// Changes with the [#IDENTITY] attributes, and is empty without them.
+    String identityDigest() {
+      byte[][] parts =
+          IDENTITY.stream().filter(values::containsKey).map(values::get).toArray(byte[][]::new);
+      return parts.length == 0 ? "" : sha256(parts);
+    }
+  }
+
+  /// @param user null until an instance has decoded it; empty if nobody is logged in
+  /// @param digest of the attributes that it is from
+  record Owner(@Nullable String user, String digest) {
+
+    /// Stands for a missing row.
+    static final Owner NONE = new Owner("", "");
+  }
 
   record Stored(Lifetime lifetime, Attributes attributes) {}
 
@@ -60,21 +94,8 @@ record SessionTables(Table<String, Lifetime> lifetimes, Table<String, Attributes
       List<String> removed)
       implements Command<Void> {
 
-    static UpdateSession between(String key, Stored before, Stored after) {
-      Map<String, byte[]> remaining = new TreeMap<>(before.attributes.values);
-      Map<String, byte[]> added = new TreeMap<>();
-      Map<String, byte[]> changed = new TreeMap<>();
-      after.attributes.values.forEach(
-          (name, bytes) -> {
-            byte[] old = remaining.remove(name);
-            if (!Arrays.equals(old, bytes)) {
-              (old == null ? added : changed).put(name, bytes);
-            }
-          });
-      Optional<Duration> timeout =
-          Optional.of(after.lifetime.timeout).filter(it -> !it.equals(before.lifetime.timeout));
-      return new UpdateSession(
-          key, after.lifetime.accessed, timeout, added, changed, List.copyOf(remaining.keySet()));
+    static UpdateSession of(String key, Instant accessed, Map<String, byte[]> changed) {
+      return new UpdateSession(key, accessed, Optional.empty(), Map.of(), changed, List.of());
     }
 
     boolean changesAttributes() {
@@ -91,6 +112,9 @@ record SessionTables(Table<String, Lifetime> lifetimes, Table<String, Attributes
 
   record DeleteSession(String key) implements Command<Void> {}
 
+  /// Skips each owner whose session has other [#IDENTITY] attributes by now.
+  record SetOwners(Map<String, Owner> byKey) implements Command<Void> {}
+
   /// Also returns a session that has expired but is not deleted yet, because queries have no clock.
   record FindSession(String key) implements Query<Optional<Stored>> {}
 
@@ -103,6 +127,8 @@ record SessionTables(Table<String, Lifetime> lifetimes, Table<String, Attributes
           .action(UpdateSession.class, SessionTables::update)
           .action(RenameSession.class, SessionTables::rename)
           .action(DeleteSession.class, (tables, it, context) -> tables.delete(it.key, context))
+          .action(SetOwners.class, (tables, set, context) -> set.byKey.forEach(tables::setOwner))
+          .index(BY_USER)
           .timer(ExpireSession.class, SessionTables::expire)
           .query(FindSession.class, (tables, find) -> tables.find(find.key))
           .queriesOnCallingThread();
@@ -121,7 +147,23 @@ record SessionTables(Table<String, Lifetime> lifetimes, Table<String, Attributes
     return new Attributes(values);
   }
 
-  private Optional<Stored> find(String key) {
+  /// In hexadecimal.
+  static String sha256(byte[]... parts) {
+    try {
+      MessageDigest hash = MessageDigest.getInstance("SHA-256");
+      Stream.of(parts).forEach(hash::update);
+      return HexFormat.of().formatHex(hash.digest());
+    } catch (NoSuchAlgorithmException required) {
+      throw new IllegalStateException(required);
+    }
+  }
+
+  /// @param user null for the sessions whose owner is unknown
+  Rows<String, Owner> ownedBy(@Nullable String user) {
+    return owners.by(BY_USER, new Object[] {user});
+  }
+
+  Optional<Stored> find(String key) {
     return lifetimes.get(key).flatMap(life -> attributes.get(key).map(it -> new Stored(life, it)));
   }
 
@@ -147,15 +189,17 @@ record SessionTables(Table<String, Lifetime> lifetimes, Table<String, Attributes
       scheduleExpiry(update.key, life, context);
     }
     if (update.changesAttributes()) {
-      attributes.update(
-          update.key,
-          stored -> {
-            Map<String, byte[]> values = new TreeMap<>(stored.values);
-            values.putAll(update.added);
-            update.changed.forEach(values::replace);
-            update.removed.forEach(values::remove);
-            return checked(values);
-          });
+      Attributes now =
+          attributes.update(
+              update.key,
+              stored -> {
+                Map<String, byte[]> values = new TreeMap<>(stored.values);
+                values.putAll(update.added);
+                update.changed.forEach(values::replace);
+                update.removed.forEach(values::remove);
+                return checked(values);
+              });
+      trackOwner(update.key, now);
     }
   }
 
@@ -166,8 +210,30 @@ record SessionTables(Table<String, Lifetime> lifetimes, Table<String, Attributes
 
   private void rename(RenameSession rename, Context<Void> context) {
     Optional<Stored> session = find(rename.key);
+    if (session.isPresent()) {
+      owners.get(rename.key).ifPresent(owner -> owners.put(rename.newKey, owner));
+      put(rename.newKey, session.get(), context);
+    }
     delete(rename.key, context);
-    session.ifPresent(found -> put(rename.newKey, found, context));
+  }
+
+  private void setOwner(String key, Owner owner) {
+    String digest = attributes.get(key).map(Attributes::identityDigest).orElse("");
+    if (digest.isEmpty()) {
+      owners.remove(key);
+    } else if (digest.equals(owner.digest)) {
+      owners.put(key, owner);
+    }
+  }
+
+  /// Marks the owner as unknown if it may have changed.
+  private void trackOwner(String key, Attributes now) {
+    String digest = now.identityDigest();
+    if (digest.isEmpty()) {
+      owners.remove(key);
+    } else if (!digest.equals(owners.get(key).orElse(Owner.NONE).digest)) {
+      owners.put(key, new Owner(null, digest));
+    }
   }
 
   void expire(ExpireSession timer, Context<Void> context) {
@@ -182,12 +248,14 @@ record SessionTables(Table<String, Lifetime> lifetimes, Table<String, Attributes
   private void put(String key, Stored session, Context<Void> context) {
     lifetimes.put(key, session.lifetime);
     attributes.put(key, session.attributes);
+    trackOwner(key, session.attributes);
     scheduleExpiry(key, session.lifetime, context);
   }
 
   private void delete(String key, Context<Void> context) {
     lifetimes.remove(key);
     attributes.remove(key);
+    owners.remove(key);
     context.cancel(key);
   }
 

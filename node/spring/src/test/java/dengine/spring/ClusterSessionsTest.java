@@ -1,5 +1,6 @@
 package dengine.spring;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
@@ -18,6 +19,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpSession;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,6 +30,11 @@ import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.mock.web.MockHttpServletResponse;
+import org.springframework.security.core.session.SessionRegistry;
+import org.springframework.security.core.session.SessionRegistryImpl;
+import org.springframework.session.FindByIndexNameSessionRepository;
+import org.springframework.session.SessionRepository;
+import org.springframework.session.security.SpringSessionBackedSessionRegistry;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -52,11 +59,19 @@ class ClusterSessionsTest {
     }
   }
 
+  static class OwnRegistry {
+    @Bean
+    SessionRegistry registry(FindByIndexNameSessionRepository<?> sessions) {
+      return new SpringSessionBackedSessionRegistry<>(sessions);
+    }
+  }
+
   @RestController
   static class Login {
     @GetMapping("/login")
     void login(HttpSession session) {
       session.setAttribute("user", "ada");
+      session.setAttribute(FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME, "ada");
     }
 
     @GetMapping("/user")
@@ -112,6 +127,41 @@ class ClusterSessionsTest {
   }
 
   @Test
+  void anIdFromALookupWorksInTheRepositoryButNotAsACookie() {
+    runner.run(
+        context -> {
+          Cookie cookie = call(context, "/login", new Cookie("SESSION", "")).getCookie("SESSION");
+          var sessions = context.getBean(ClusterSessionRepository.class);
+
+          String id = sessions.findByPrincipalName("ada").keySet().iterator().next();
+          Cookie forged =
+              new Cookie("SESSION", Base64.getEncoder().encodeToString(id.getBytes(UTF_8)));
+
+          assertThat(call(context, "/user", forged).getContentAsString()).startsWith("null");
+          assertThat(call(context, "/user", cookie).getContentAsString()).startsWith("ada");
+          assertThat(sessions.findById(id).<String>getAttribute("user")).isEqualTo("ada");
+          assertThat(context.getBean(SessionRepository.class)).isSameAs(sessions);
+        });
+  }
+
+  @Test
+  void aRegistryThatWouldLockUsersOutFailsTheStart() {
+    var secured =
+        runner.withConfiguration(AutoConfigurations.of(SessionRegistryAutoConfiguration.class));
+
+    secured
+        .withBean("local", SessionRegistry.class, SessionRegistryImpl::new)
+        .run(context -> assertThat(context).getFailure().hasMessageContaining("bean \"local\""));
+    secured
+        .withUserConfiguration(OwnRegistry.class)
+        .run(context -> assertThat(context).hasSingleBean(SessionRegistry.class));
+    new WebApplicationContextRunner()
+        .withConfiguration(AutoConfigurations.of(SessionRegistryAutoConfiguration.class))
+        .withBean(SessionRegistryImpl.class)
+        .run(context -> assertThat(context).hasNotFailed());
+  }
+
+  @Test
   void springSessionsOwnTimeoutComesFirst() {
     runner
         .withPropertyValues("server.servlet.session.timeout=1h", "spring.session.timeout=2h")
@@ -148,7 +198,7 @@ class ClusterSessionsTest {
   @Test
   void aMissingPartFailsTheStart() {
     withoutEngine.run(
-        context -> assertThat(context).getFailure().hasMessageContaining("one embedded engine"));
+        context -> assertThat(context).getFailure().hasStackTraceContaining("one embedded engine"));
     runner
         .withClassLoader(new FilteredClassLoader("org.springframework.session"))
         .run(

@@ -2,16 +2,18 @@ package dengine.spring;
 
 import static dengine.spring.ClusterSessionRepository.keyOf;
 import static dengine.spring.EventConsumerTest.eventually;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dengine.api.service.Command;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedService;
-import dengine.embedded.EngineConfig;
 import dengine.machine.Service;
 import dengine.spring.SessionTables.ExpireSession;
+import dengine.spring.SessionTables.UpdateSession;
 import java.awt.Point;
+import java.io.IOException;
 import java.io.Serializable;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -20,7 +22,7 @@ import java.math.BigDecimal;
 import java.net.URI;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.time.Clock;
+import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -30,6 +32,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -37,14 +40,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.session.UuidSessionIdGenerator;
 import org.springframework.validation.BeanPropertyBindingResult;
 import org.springframework.web.servlet.FlashMap;
 
 /// Sessions as concurrent requests see them. Each copy from `findById` stands for one request.
 class SessionRepositoryTest {
-
-  private static final Duration TIMEOUT = Duration.ofHours(10);
 
   /// Runs a session's timer as if its original timeout had passed.
   record FireTimer(String key) implements Command<Void> {}
@@ -63,9 +63,7 @@ class SessionRepositoryTest {
 
   @BeforeAll
   static void start(@TempDir Path data) {
-    var config = EngineConfig.of(data).toBuilder().deadline(Duration.ofSeconds(60)).build();
-    engine = EmbeddedEngine.builder(config).service(SERVICE).start();
-    engine.waitReady(Duration.ofSeconds(50));
+    engine = TestSessions.start(data, SERVICE);
     service = engine.service(SERVICE);
   }
 
@@ -78,12 +76,7 @@ class SessionRepositoryTest {
   private static ClusterSessionRepository at(Duration offset, String... allowedPackages) {
     List<String> packages = new ArrayList<>(List.of(allowedPackages));
     packages.add("dengine.spring");
-    return new ClusterSessionRepository(
-        service,
-        new AttributeCodec(Cart.class.getClassLoader(), packages),
-        UuidSessionIdGenerator.getInstance(),
-        TIMEOUT,
-        Clock.offset(Clock.systemUTC(), offset));
+    return TestSessions.of(service, offset, packages).repository();
   }
 
   private static String loggedIn(ClusterSessionRepository repository) {
@@ -113,17 +106,59 @@ class SessionRepositoryTest {
   void aSlowRequestDoesNotUndoALogout() {
     String id = loggedIn(sessions);
     TrackedSession slow = sessions.findById(id);
-    TrackedSession renaming = sessions.findById(id);
 
     sessions.deleteById(id);
     slow.setAttribute("cart", "tea");
     sessions.save(slow);
-    String newId = renaming.changeSessionId();
-    renaming.setAttribute("cart", "tea");
-    sessions.save(renaming);
 
     assertThat(isStored(id)).isFalse();
-    assertThat(isStored(newId)).isFalse();
+  }
+
+  @Test
+  void aChangedIdAfterALogoutKeepsOnlyWhatThatRequestHasSet() {
+    String id = loggedIn(sessions);
+    request(
+        id,
+        session -> {
+          session.setAttribute("cart", new Cart(new ArrayList<>()));
+          session.setAttribute("theme", "dark");
+          session.setAttribute("day", DayOfWeek.MONDAY);
+          session.setAttribute("language", "en");
+        });
+    TrackedSession slow = sessions.findById(id);
+    slow.setAttribute("language", "en");
+    sessions.deleteById(id);
+
+    String newId = slow.changeSessionId();
+    Cart cart = slow.getAttribute("cart");
+    cart.items.add("tea");
+    slow.setAttribute("cart", cart); // as Spring does for each session-scoped bean
+    slow.setAttribute("user", slow.getAttribute("user"));
+    slow.setAttribute("day", slow.getAttribute("day"));
+    slow.setAttribute("theme", "dark");
+    sessions.save(slow);
+
+    assertThat(isStored(id)).isFalse();
+    assertThat(sessions.findById(newId).getAttributeNames())
+        .containsOnly("language", "day", "theme");
+  }
+
+  @Test
+  void aRequestRenewsItsSessionBeforeItSaves() {
+    String id = loggedIn(at(Duration.ofHours(-9)));
+
+    sessions.findById(id).setLastAccessedTime(Instant.now());
+
+    assertThat(at(Duration.ofHours(2)).findById(id)).isNotNull();
+  }
+
+  @Test
+  void theApplicationCanEndASessionByMovingItsLastAccessBack() {
+    String id = loggedIn(sessions);
+
+    request(id, session -> session.setLastAccessedTime(Instant.EPOCH));
+
+    assertThat(sessions.findById(id)).isNull();
   }
 
   @Test
@@ -294,12 +329,11 @@ class SessionRepositoryTest {
   }
 
   @Test
-  void otherClassesAreNeitherStoredNorRead() {
+  void otherClassesAreNotStored() {
     String id = loggedIn(sessions);
     Object proxy =
         Proxy.newProxyInstance(
             getClass().getClassLoader(), new Class<?>[] {Runnable.class}, new NoOperation());
-    ClusterSessionRepository trusting = at(Duration.ZERO, "java.awt");
 
     assertThatThrownBy(() -> request(id, it -> it.setAttribute("spot", List.of(new Point()))))
         .hasMessageContainingAll("\"spot\"", "add java.awt to dengine.sessions.allowed-packages");
@@ -307,24 +341,46 @@ class SessionRepositoryTest {
         .hasMessageContaining("is not allowed");
     assertThatThrownBy(() -> request(id, session -> session.setAttribute("lock", new Object())))
         .hasMessageContaining("NotSerializableException");
-    TrackedSession session = trusting.findById(id);
-    session.setAttribute("spot", new Point());
-    trusting.save(session);
-
-    assertThat(trusting.findById(id)).isNotNull();
-    assertThat(sessions.findById(id)).isNull();
   }
 
   @Test
-  void aLogoutOnAnInstanceThatCannotReadTheSessionIsNotUndoneByAnother() {
+  void anAttributeOfALaterReleaseFailsOnlyTheRequestsThatReadIt() {
     ClusterSessionRepository newer = at(Duration.ZERO, "java.awt");
     TrackedSession session = newer.createSession();
-    session.setAttribute("spot", new Point());
+    session.setAttribute("spot", new Point(1, 2));
+    session.setAttribute("SPRING_SECURITY_SAVED_REQUEST", new Point());
     newer.save(session);
+    String id = session.getId();
 
-    // A logout that finds no session has nothing to invalidate, and leaves the cookie.
-    assertThat(sessions.findById(session.getId())).isNull();
+    request(id, older -> older.setAttribute("cart", "tea"));
 
-    assertThat(newer.findById(session.getId())).isNull();
+    assertThatThrownBy(() -> attribute(id, "spot")).hasMessageContaining("add java.awt to");
+    assertThat(attribute(id, "SPRING_SECURITY_SAVED_REQUEST")).isNull();
+    assertThat(newer.findById(id).<Point>getAttribute("spot")).isEqualTo(new Point(1, 2));
+    assertThat(newer.findById(id).getAttributeNames()).hasSize(3);
+  }
+
+  static final class Versioned implements Serializable {
+    private static final long serialVersionUID = 0x4141414141414141L;
+  }
+
+  @Test
+  void aChangedClassEndsOnlyTheSessionsFromBeforeTheInstanceStarted() throws IOException {
+    var codec = new AttributeCodec(null, List.of());
+    String encoded = new String(codec.encode("cart", new Versioned()), ISO_8859_1);
+    var otherVersion = Map.of("cart", encoded.replace("AAAAAAAA", "BBBBBBBB").getBytes(ISO_8859_1));
+    String earlier = loggedIn(at(Duration.ofHours(-1)));
+    String later = loggedIn(sessions);
+
+    for (String id : List.of(earlier, later)) {
+      service.submit(
+          new UpdateSession(
+              keyOf(id), Instant.now(), Optional.empty(), otherVersion, Map.of(), List.of()));
+      assertThat(attribute(id, "user")).isEqualTo("ada");
+      assertThatThrownBy(() -> attribute(id, "cart")).hasMessageContaining("serialVersionUID");
+    }
+
+    assertThat(isStored(earlier)).isFalse();
+    assertThat(isStored(later)).isTrue();
   }
 }
