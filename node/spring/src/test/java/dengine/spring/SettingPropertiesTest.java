@@ -161,6 +161,11 @@ class SettingPropertiesTest {
     }
     switch (key) {
       case "cluster.member_pattern" -> needed.add("cluster.first-ordinal=1");
+      case "cluster.initial_size", "cluster.first_ordinal" ->
+          needed.addAll(
+              List.of(
+                  "cluster.member-pattern=" + sample("cluster.member_pattern"),
+                  "cluster.first-ordinal=1"));
       case "cluster.join" ->
           needed.addAll(List.of("address=" + TestPorts.address(), "cluster.join-timeout=200ms"));
       case "cluster.serve_clients", "security.audit_file" -> needed.add("address=127.0.0.1:0");
