@@ -3,20 +3,25 @@ package dengine.etcd.cluster;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import dengine.etcd.bolt.BoltWriter;
+import dengine.etcd.call.EtcdErrors;
 import dengine.etcd.sort.ExternalSort;
 import dengine.etcd.sort.ScratchSpace;
 import dengine.kv.Footprint;
+import dengine.kv.access.AccessRules;
+import dengine.kv.access.RulesCodec;
 import dengine.kv.encoding.StoredDeadline;
 import dengine.kv.lease.LeaseTable;
 import dengine.kv.rows.RowSpace;
 import dengine.kv.state.StateInput;
 import dengine.proto.etcd.KeyValue;
 import dengine.raft.SnapshotPoint;
+import io.grpc.Status;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -88,12 +93,25 @@ final class EtcdStoreFile implements Closeable {
       isInRowSpace |=
           state.deadline() == RowSpace.MARKER_DEADLINE
               && RowSpace.contains(state.content(), 0, state.keyLength());
-      // The empty key holds the access rules.
-      if (state.keyLength() > 0 && !isInRowSpace) {
+      if (state.keyLength() == AccessRules.KEY.length()) {
+        requireNoAuthentication(Arrays.copyOf(state.content(), state.valueLength()));
+      } else if (!isInRowSpace) {
         records.add(state.mod(), record(state).toByteArray());
       }
     }
     return new BoltWriter(buckets(), scratch);
+  }
+
+  /// Whoever restored the file would get an open cluster. The snapshot's own rules decide, because
+  /// authentication may have been enabled since the call began.
+  private static void requireNoAuthentication(byte[] rules) {
+    if (RulesCodec.decode(rules).isEnabled()) {
+      throw EtcdErrors.error(
+          Status.FAILED_PRECONDITION,
+          "etcdserver: authentication is enabled, and a snapshot in etcd's format cannot hold the"
+              + " users and roles; use `dengine snapshot save` for a backup. To move to etcd, run"
+              + " `dengine auth disable` first");
+    }
   }
 
   private KeyValue record(StateInput state) throws IOException {

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dengine.api.Auth;
 import dengine.api.Bytes;
 import dengine.api.KeyRange;
 import dengine.api.QuotaExceededException;
 import dengine.api.RangeQuery;
+import dengine.api.Role;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EngineConfig;
 import dengine.etcd.EtcdServer;
@@ -142,6 +144,26 @@ final class JsonGatewayTest {
     assertThat(post("/v3/auth/user/add", user.formatted("123")).statusCode()).isEqualTo(200);
     assertThat(post("/v3/auth/user/changepw", user.formatted("x")).statusCode()).isEqualTo(200);
     assertThat(post("/v3/auth/user/changepw", user.formatted("")).body()).contains("1 to 1024");
+  }
+
+  @Test
+  void aSnapshotFailsOnlyWhileAuthenticationIsEnabled() throws Exception {
+    Auth auth = engine.admin().auth();
+    auth.addUser("root", "correct horse".toCharArray());
+    auth.grant("root", Role.ADMIN);
+    auth.enable();
+    String login = "{\"name\":\"root\",\"password\":\"correct horse\"}";
+    String token =
+        post("/v3/auth/authenticate", login).body().replaceFirst(".*\"token\":\"(.*?)\".*", "$1");
+    var request = to("/v3/maintenance/snapshot").POST(BodyPublishers.ofString("{}"));
+
+    var rejected =
+        http.send(request.header("Authorization", token.strip()).build(), BodyHandlers.ofString());
+
+    assertThat(rejected.body()).contains("dengine snapshot save").doesNotContain("blob");
+    assertThat(rejected.statusCode()).isEqualTo(400);
+    auth.disable();
+    assertThat(post("/v3/maintenance/snapshot", "{}").body()).contains("blob");
   }
 
   @Test
