@@ -7,6 +7,8 @@ rem
 rem Exit code 78: there is no Java that is new enough. 69: the project is not built. All others come from the command.
 setlocal DisableDelayedExpansion
 set "DENGINE_COMMAND=%~0"
+rem The command would take this variable to mean that its output is a terminal, and shorten lists.
+set "COLUMNS="
 set "_root=%~dp0.."
 set "_required=25"
 
@@ -47,7 +49,7 @@ rem No collector is chosen here, because Java does not start if the user has cho
 set "_tuning=-XX:TieredStopAtLevel=1"
 if "%_word%"=="server" set "_tuning=%_node%"
 if "%_word%"=="dev" set "_tuning=%_node%"
-for %%c in (bench snapshot log recover import export) do if "%_word%"=="%%c" set "_tuning="
+for %%c in (bench snapshot log recover import export scan) do if "%_word%"=="%%c" set "_tuning="
 
 "%_java%" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+UnlockDiagnosticVMOptions -XX:-ReduceAllocationMerges %_tuning% %DENGINE_OPTS% -cp "%_jar%" dengine.cli.Main %*
 exit /b %ERRORLEVEL%

@@ -1,12 +1,14 @@
 package dengine.cli;
 
 import dengine.cli.context.CommandContext;
+import dengine.cli.context.ExitCode;
 import dengine.cli.context.GrpcConnector;
 import dengine.cli.log.Logging;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.FilterInputStream;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 
@@ -28,9 +30,22 @@ public final class Main {
             System.getenv(),
             new GrpcConnector());
     int code = Cli.run(process, arguments);
-    process.out().flush();
+    if (process.out().checkError() && isOutputAFile()) {
+      process.report(
+          "the output is incomplete, because its file cannot be written; check the disk");
+      code = code == ExitCode.OK ? ExitCode.NODE_STOPPED : code;
+    }
     process.err().flush();
     System.exit(code);
+  }
+
+  /// A pipe fails when its reader has seen enough, as in `| head`, which is no error.
+  private static boolean isOutputAFile() {
+    try {
+      return new FileOutputStream(FileDescriptor.out).getChannel().position() >= 0;
+    } catch (IOException notSeekable) {
+      return false;
+    }
   }
 
   // Always UTF-8: the bytes in a pipe must not depend on the user's locale.

@@ -127,8 +127,8 @@ final class FailuresTest {
     assertThat(shell.err)
         .isEqualTo("dengine: endpoint \"nowhere\" is not host:port: the port is missing\n");
 
-    assertThat(shell.run("scan", "--limit", "0")).isEqualTo(3);
-    assertThat(shell.err).isEqualTo("dengine: rejected: limit = 0, permitted: 1 to 10000\n");
+    assertThat(shell.run("scan", "--limit", "0")).isEqualTo(2);
+    assertThat(shell.err).isEqualTo("dengine: --limit 0: permitted: 1 or more\n");
   }
 
   @Test

@@ -83,6 +83,11 @@ public final class Shell implements Connector {
         new ClusterMember(4, "h:4", Standing.LEARNER, false, 0, 2, OptionalLong.of(5), zero));
   }
 
+  /// Sets what `bin/dengine` sets for a terminal.
+  public void useTerminal() {
+    environment.putAll(Map.of("DENGINE_COMMAND", "dengine", "COLUMNS", "120"));
+  }
+
   public int run(String... arguments) {
     return runInto(new ByteArrayOutputStream(), arguments);
   }

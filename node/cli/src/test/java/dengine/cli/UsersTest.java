@@ -92,6 +92,20 @@ final class UsersTest {
   }
 
   @Test
+  void anExportWarnsThatItLacksTheUsers() {
+    Shell shell = new Shell();
+    shell.connector = new GrpcConnector();
+    shell.environment.put("DENGINE_PASSWORD", new String(SECRET));
+
+    assertThat(shell.run("export", "--user=root", "-e", server.address())).isZero();
+    assertThat(shell.err).contains("leaves out all users", "dengine snapshot save");
+
+    root.admin().auth().disable();
+    assertThat(shell.run("export", "-t1m", "-e", server.address())).isZero();
+    assertThat(shell.err).doesNotContain("warning");
+  }
+
+  @Test
   void userMayDoWhatTheRolePermitsAndNothingElse() {
     Auth auth = root.admin().auth();
     auth.putRole(

@@ -32,6 +32,13 @@ public record CommandContext(
     err.println("dengine: " + message);
   }
 
+  /// Whether standard output is a terminal. Only the launcher can tell: it passes `COLUMNS` to no
+  /// other kind of output, whereas a shell may export it to any process.
+  public boolean isTerminal() {
+    return environment.containsKey(COMMAND_VARIABLE)
+        && !environment.getOrDefault("COLUMNS", "").isBlank();
+  }
+
   /// A command line that calls this command with these arguments, quoted so that the user can paste
   /// it into a shell.
   public String commandLine(List<String> arguments) {

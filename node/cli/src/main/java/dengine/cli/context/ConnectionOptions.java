@@ -87,6 +87,11 @@ public final class ConnectionOptions {
     return explicitTimeout().orElse(security.hasPassword() ? PASSWORD_TIMEOUT : STANDARD_TIMEOUT);
   }
 
+  /// Whether the command has connected with a password or a client certificate.
+  public boolean hasCredentials() {
+    return security.hasPassword() || security.hasCertificate();
+  }
+
   /// The timeout given on the command line, if any.
   public Optional<Duration> explicitTimeout() {
     if (timeout == null) {

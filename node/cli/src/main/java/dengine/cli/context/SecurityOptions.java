@@ -84,6 +84,8 @@ public final class SecurityOptions {
   private @Nullable ClientFile clientFile;
   private char @Nullable [] secret;
 
+  private boolean hasCertificate;
+
   /// How a command connects.
   ///
   /// @param files empty for plaintext connections
@@ -137,6 +139,7 @@ public final class SecurityOptions {
                 .filter(Boolean::parseBoolean)
                 .isPresent();
     Security tls = resolve(context, file, endpoints).allowingPlaintextPassword(allowsPlaintext);
+    hasCertificate = tls.files().flatMap(TlsFiles::certificate).isPresent();
     Optional<String> name = user(environment, file);
     if (name.isEmpty()) {
       return context.connector().secured(tls);
@@ -166,6 +169,11 @@ public final class SecurityOptions {
   /// Whether [#connector] has read a password.
   boolean hasPassword() {
     return secret != null;
+  }
+
+  /// Whether [#connector] has found a client certificate.
+  boolean hasCertificate() {
+    return hasCertificate;
   }
 
   private char[] password(String name, CommandContext context, ClientFile file) {

@@ -79,6 +79,11 @@ public final class ExportCommand extends ClusterCommand {
               + String.join(", ", omitted)
               + ". Use 'dengine service export', or 'dengine snapshot save' for everything");
     }
+    if (cluster.hasCredentials()) {
+      context.report(
+          "warning: the export leaves out all users and roles, so anyone can read its keys in a"
+              + " cluster without authentication. For a backup, use 'dengine snapshot save'");
+    }
     return ExitCode.OK;
   }
 

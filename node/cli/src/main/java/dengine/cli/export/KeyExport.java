@@ -2,7 +2,6 @@ package dengine.cli.export;
 
 import dengine.api.Bytes;
 import dengine.api.Client;
-import dengine.api.CompactedException;
 import dengine.api.DEngineException;
 import dengine.api.Entry;
 import dengine.api.KeyRange;
@@ -10,8 +9,7 @@ import dengine.api.KeyValue;
 import dengine.api.LeaseStatus;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
-import dengine.cli.context.CommandException;
-import dengine.cli.context.ExitCode;
+import dengine.cli.kv.KeyPages;
 import dengine.cli.output.Encoding;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +32,7 @@ final class KeyExport {
   private final boolean allowInconsistent;
   private final Consumer<String> warnings;
   private final Map<Long, Optional<Duration>> leaseTtls = new HashMap<>();
-  private boolean isCompacted;
+  private long count;
   private boolean hasWarned;
 
   KeyExport(Client client, boolean allowInconsistent, Consumer<String> warnings) {
@@ -44,55 +42,26 @@ final class KeyExport {
   }
 
   /// Passes the keys to `sink` in ascending order, and returns their number.
-  ///
-  /// If the history does not have the first page's revision, the rest is read at the current one.
-  /// That gives the same result if no key is newer, and the number of keys is the same.
   long run(KeyRange keys, boolean withTtl, Consumer<List<KeyRecord>> sink) {
-    RangeQuery query = RangeQuery.of(keys).limit(PAGE_KEYS);
-    RangeResult page = client.query(query);
-    long revision = page.revision();
-    long unread = page.count();
-    long count = 0;
-    while (true) {
-      unread -= page.entries().size();
-      if (isCompacted
-          && ((!page.more() && unread != 0)
-              || page.entries().stream().anyMatch(it -> it.keyValue().modRevision() > revision))) {
-        onInconsistency(revision);
-      }
-      for (List<Entry> batch :
-          page.entries().stream().gather(Gatherers.windowFixed(MAX_LOOKUPS_IN_FLIGHT)).toList()) {
-        List<KeyRecord> records =
-            withTtl ? withTtls(batch) : batch.stream().map(KeyExport::permanent).toList();
-        sink.accept(records);
-        count += records.size();
-      }
-      Optional<RangeQuery> next = query.after(page);
-      if (next.isEmpty()) {
-        return count;
-      }
-      query = next.get();
-      page = read(query);
+    new KeyPages(client, RangeQuery.of(keys), Long.MAX_VALUE)
+        .forEach(page -> export(page, withTtl, sink), this::onInconsistency);
+    return count;
+  }
+
+  private void export(List<Entry> page, boolean withTtl, Consumer<List<KeyRecord>> sink) {
+    for (List<Entry> batch :
+        page.stream().gather(Gatherers.windowFixed(MAX_LOOKUPS_IN_FLIGHT)).toList()) {
+      List<KeyRecord> records =
+          withTtl ? withTtls(batch) : batch.stream().map(KeyExport::permanent).toList();
+      sink.accept(records);
+      count += records.size();
     }
   }
 
-  private RangeResult read(RangeQuery query) {
-    try {
-      return client.query(isCompacted ? query.at(0) : query);
-    } catch (CompactedException e) {
-      isCompacted = true;
-      return client.query(query.at(0));
-    }
-  }
-
-  private void onInconsistency(long revision) {
-    String why = "keys changed during the export, and the history lacks revision " + revision;
+  private void onInconsistency(String why) {
     if (!allowInconsistent) {
-      throw new CommandException(
-          ExitCode.REJECTED,
-          why
-              + ". Keep a history for longer (storage.history.enable and storage.history.max_age),"
-              + " or pass --allow-inconsistent if one revision is not needed");
+      throw KeyPages.inconsistent(
+          why, "or pass --allow-inconsistent if one revision is not needed");
     }
     if (!hasWarned) {
       hasWarned = true;

@@ -1,6 +1,7 @@
 package dengine.cli.kv;
 
 import dengine.api.Bytes;
+import dengine.api.Client;
 import dengine.api.Entry;
 import dengine.api.KeyRange;
 import dengine.api.KeyValue;
@@ -14,11 +15,13 @@ import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
-import dengine.cli.output.OutputFormat;
+import dengine.cli.output.Listing;
 import dengine.cli.output.Table;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,6 +30,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(name = "scan", description = "Read keys in sorted order, all at the same revision.")
 public final class ScanCommand extends ClusterCommand {
+  private static final int TERMINAL_KEYS = 1000;
 
   @Mixin FormatOptions format = new FormatOptions();
   @Mixin ReadOptions reads = new ReadOptions();
@@ -34,8 +38,8 @@ public final class ScanCommand extends ClusterCommand {
   @Option(
       names = {"-l", "--limit"},
       paramLabel = "N",
-      description = "Maximum number of keys to print, 1 to 10000. Default: 1000.")
-  int limit = 1000;
+      description = "Maximum number of keys to print. Default: all, or 1000 on a terminal.")
+  @Nullable Long limit;
 
   @Option(names = "--from", paramLabel = "KEY", description = "Start at this key.")
   @Nullable String from;
@@ -80,20 +84,16 @@ public final class ScanCommand extends ClusterCommand {
 
   @Override
   public Integer call() {
+    long maxKeys = Listing.limit(context, limit, TERMINAL_KEYS);
     Bytes beginning = format.encoding.decode(prefix);
     Optional<Bytes> start = Optional.ofNullable(from).map(format.encoding::decode);
-    Scan scan = new Scan(beginning, start, limit, reads.policy);
     if (end != null || order != null || reverse || count || reads.revision != 0) {
-      return query(range(KeyRange.prefix(beginning), start));
+      RangeQuery query = query(range(KeyRange.prefix(beginning), start));
+      return cluster.withClient(
+          context, it -> count ? count(reads.on(it), query) : list(reads.on(it), query, maxKeys));
     }
-    Page page = cluster.withClient(context, client -> reads.on(client).scan(scan));
-    Map<String, @Nullable Object> more = Json.object();
-    page.next().ifPresent(next -> format.putBytes(more, "next", next));
-    print(page.revision(), page.entries(), more);
-    page.next()
-        .map(format.encoding::cell)
-        .ifPresent(next -> context.report("there are more keys; continue with --from " + next));
-    return ExitCode.OK;
+    Scan scan = new Scan(beginning, start, (int) Math.min(maxKeys, Scan.MAX_LIMIT), reads.policy);
+    return cluster.withClient(context, client -> scan(reads.on(client), scan, maxKeys));
   }
 
   /// The part of a range that the options leave.
@@ -109,55 +109,79 @@ public final class ScanCommand extends ClusterCommand {
     return left;
   }
 
-  private int query(KeyRange keys) {
+  private RangeQuery query(KeyRange keys) {
     Order by = order == null ? Order.KEY : order.order;
-    RangeQuery all =
-        RangeQuery.of(keys).at(reads.revision).orderBy(by).limit(limit).policy(reads.policy);
+    RangeQuery all = RangeQuery.of(keys).at(reads.revision).orderBy(by).policy(reads.policy);
     RangeQuery ordered = reverse ? all.reversed() : all;
-    RangeQuery query = count ? ordered.countOnly() : keysOnly ? ordered.keysOnly() : ordered;
-    RangeResult result = cluster.withClient(context, client -> reads.on(client).query(query));
+    return keysOnly ? ordered.keysOnly() : ordered;
+  }
+
+  private int count(Client client, RangeQuery query) {
+    RangeResult result = client.query(query.countOnly());
     long read = reads.revision == 0 ? result.revision() : reads.revision;
-    if (count) {
-      printCount(read, result.count());
-      return ExitCode.OK;
-    }
-    List<KeyValue> found = result.entries().stream().map(Entry::keyValue).toList();
-    print(read, found, Json.object("count", result.count()));
-    if (result.more()) {
-      String more = found.size() < limit ? "the response size limit was reached" : "see --limit";
-      context.report("showing " + found.size() + " of " + result.count() + " keys: " + more);
+    long number = result.count();
+    Table table = new Table("KEYS", "REVISION").row(number, read);
+    format.print(context, table, Json.object("revision", read, "count", number), number);
+    return ExitCode.OK;
+  }
+
+  /// Prints a range, and says how many keys it has.
+  private int list(Client client, RangeQuery query, long maxKeys) {
+    KeyPages pages = new KeyPages(client, query, maxKeys);
+    Listing<KeyValue> keys = listing(pages.revision());
+    forEach(pages, keys::add);
+    keys.finish(Json.object("count", pages.count()));
+    if (keys.size() < pages.count()) {
+      context.report("showing " + keys.size() + " of " + pages.count() + " keys: see --limit");
     }
     return ExitCode.OK;
   }
 
-  private void printCount(long read, long number) {
-    Table table = new Table("KEYS", "REVISION").row(number, read);
-    format.print(context, table, Json.object("revision", read, "count", number), number);
-  }
-
-  /// @param more members of the JSON object
-  private void print(long read, List<KeyValue> entries, Map<String, @Nullable Object> more) {
-    switch (format.outputOr(OutputFormat.TABLE)) {
-      case TABLE -> context.out().print(table(entries));
-      case JSON -> {
-        Map<String, @Nullable Object> object =
-            Json.object(
-                "revision",
-                read,
-                "entries",
-                entries.stream().map(keysOnly ? format::jsonOfKey : format::json).toList());
-        object.putAll(more);
-        context.out().println(Json.of(object));
-      }
-      case VALUE -> entries.forEach(kv -> format.printValue(context, bare(kv)));
+  /// Prints a prefix, and says where it continues. It tries a single page first, because the node
+  /// then need not count all keys with the prefix.
+  private int scan(Client client, Scan scan, long maxKeys) {
+    Page page = client.scan(scan);
+    if (page.next().isEmpty() || page.entries().size() == maxKeys) {
+      Listing<KeyValue> keys = listing(page.revision());
+      keys.add(page.entries());
+      return finish(keys, page.next());
     }
+    RangeQuery query = query(range(KeyRange.prefix(scan.prefix()), scan.from()));
+    KeyPages pages = new KeyPages(client, query, maxKeys == Long.MAX_VALUE ? maxKeys : maxKeys + 1);
+    Listing<KeyValue> keys = listing(pages.revision());
+    List<KeyValue> beyond = new ArrayList<>();
+    forEach(
+        pages,
+        some -> {
+          int fitting = (int) Math.min(some.size(), maxKeys - keys.size());
+          keys.add(some.subList(0, fitting));
+          beyond.addAll(some.subList(fitting, some.size()));
+        });
+    return finish(keys, beyond.stream().findFirst().map(KeyValue::key));
   }
 
-  private Table table(List<KeyValue> entries) {
-    return keysOnly ? format.tableOfKeys(entries, context) : format.table(entries, context);
+  private Listing<KeyValue> listing(long revision) {
+    Listing<KeyValue> keys = format.listing(context, keysOnly);
+    keys.nestIn(Json.object("revision", revision), "entries");
+    return keys;
   }
 
-  private Bytes bare(KeyValue entry) {
-    return keysOnly ? entry.key() : entry.value();
+  private static void forEach(KeyPages pages, Consumer<List<KeyValue>> sink) {
+    pages.forEach(
+        entries -> sink.accept(entries.stream().map(Entry::keyValue).toList()),
+        why -> {
+          throw KeyPages.inconsistent(
+              "the list is incomplete: " + why,
+              "or use 'dengine export --allow-inconsistent' if one revision is not needed");
+        });
+  }
+
+  private int finish(Listing<KeyValue> keys, Optional<Bytes> next) {
+    Map<String, @Nullable Object> more = Json.object();
+    next.ifPresent(key -> format.putBytes(more, "next", key));
+    keys.finish(more);
+    next.map(format.encoding::cell)
+        .ifPresent(key -> context.report("there are more keys; continue with --from " + key));
+    return ExitCode.OK;
   }
 }

@@ -6,6 +6,7 @@ import dengine.api.RangeResult;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
 import dengine.cli.context.ClusterCommand;
+import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.InputFiles;
 import dengine.cli.context.PathCheck;
@@ -41,7 +42,8 @@ import picocli.CommandLine.Parameters;
       "A condition compares a key's value, version, create or mod (revision), or"
           + " lease, using =, !=, < or >. Values are compared as text, so \"9\" is greater"
           + " than \"10\". For a key that does not exist, the version, revisions and lease are 0."
-          + " Exit code 1: a condition was false.",
+          + " Exit code 1: a condition was false. Exit code 74: the transaction has run, but the"
+          + " keys that it read do not fit into one response.",
       "",
       "Operations: put KEY VALUE and touch KEY (which keeps the value) accept --ttl"
           + " TIME or --lease ID; get KEY and delete KEY accept --prefix.",
@@ -79,7 +81,12 @@ public final class TxnCommand extends ClusterCommand {
       case VALUE -> found.forEach(each -> format.printValue(context, each.value()));
     }
     if (isTruncated(result)) {
-      context.report("some keys were omitted: the response size limit was reached");
+      // Not exit code 1 or 3, after which a script would repeat the writes.
+      throw new CommandException(
+          ExitCode.NODE_STOPPED,
+          ("the transaction ran its %s part at revision %d, but the keys that it read do not fit"
+                  + " into one response; list them with 'dengine scan PREFIX'")
+              .formatted(result.succeeded() ? "success" : "failure", result.revision()));
     }
     return result.succeeded() ? ExitCode.OK : ExitCode.NEGATIVE;
   }

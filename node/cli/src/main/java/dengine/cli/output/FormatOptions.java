@@ -84,7 +84,7 @@ public final class FormatOptions {
   }
 
   /// The JSON form of a stored key without its value.
-  public Map<String, @Nullable Object> jsonOfKey(KeyValue entry) {
+  private Map<String, @Nullable Object> jsonOfKey(KeyValue entry) {
     Map<String, @Nullable Object> object = json(entry);
     object.remove("value");
     object.remove("value_base64");
@@ -94,22 +94,30 @@ public final class FormatOptions {
   /// A table of stored keys that fits the terminal.
   public Table table(List<KeyValue> entries, CommandContext context) {
     Table table = new Table("KEY", VALUE, "REVISION", "VERSION");
-    for (KeyValue entry : entries) {
-      table.row(
-          encoding.cell(entry.key()),
-          encoding.cell(entry.value()),
-          entry.modRevision(),
-          entry.version());
-    }
+    entries.forEach(entry -> table.row(cells(entry).toArray()));
     return table.within(width(context), "KEY", VALUE);
   }
 
-  /// A table of stored keys without their values.
-  public Table tableOfKeys(List<KeyValue> entries, CommandContext context) {
-    Table table = new Table("KEY", "REVISION", "VERSION");
-    entries.forEach(
-        entry -> table.row(encoding.cell(entry.key()), entry.modRevision(), entry.version()));
-    return table.within(width(context), "KEY");
+  private List<?> cells(KeyValue entry) {
+    return List.of(
+        encoding.cell(entry.key()),
+        encoding.cell(entry.value()),
+        entry.modRevision(),
+        entry.version());
+  }
+
+  /// A list of stored keys, as a table by default.
+  public Listing<KeyValue> listing(CommandContext context, boolean keysOnly) {
+    Listing.Layout<KeyValue> layout =
+        keysOnly
+            ? new Listing.Layout<>(
+                new Table("KEY", "REVISION", "VERSION").within(width(context), "KEY"),
+                it -> List.of(encoding.cell(it.key()), it.modRevision(), it.version()),
+                this::jsonOfKey,
+                it -> bare(it.key()))
+            : new Listing.Layout<>(
+                table(List.of(), context), this::cells, this::json, it -> bare(it.value()));
+    return new Listing<>(context, outputOr(OutputFormat.TABLE), layout);
   }
 
   /// The width of the terminal, which `bin/dengine` passes in `COLUMNS`. Without a terminal there
@@ -121,11 +129,11 @@ public final class FormatOptions {
 
   /// Prints a value: text as a line, other bytes unchanged and without a line end.
   public void printValue(CommandContext context, Bytes value) {
-    encoding
-        .encode(value)
-        .ifPresentOrElse(
-            context.out()::println,
-            () -> context.out().write(value.unsafeArray(), 0, value.length()));
+    context.out().writeBytes(bare(value));
+  }
+
+  private byte[] bare(Bytes value) {
+    return encoding.encode(value).map(Listing::line).orElseGet(value::unsafeArray);
   }
 
   /// Prints a result that has one bare value, as a table by default.

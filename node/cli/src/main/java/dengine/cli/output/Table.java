@@ -17,22 +17,30 @@ public final class Table {
   /// own row instead of widening the column: otherwise one long value would make every line long.
   private static final int COMFORTABLE = 40;
 
+  private final List<String> header;
   private final List<List<String>> rows = new ArrayList<>();
   private int most = Integer.MAX_VALUE;
   private List<String> flexible = List.of();
+  private long characters;
+
+  /// The widths that the cells need, including those that have been drained.
+  private final int[] needed;
 
   public Table(String... header) {
-    rows.add(List.of(header));
+    this.header = List.of(header);
+    this.needed = new int[header.length];
+    rows.add(this.header);
   }
 
   /// Adds a row with one cell per column of the header.
   public Table row(Object... cells) {
-    if (cells.length != rows.getFirst().size()) {
-      throw new IllegalArgumentException(cells.length + " cells, columns: " + rows.getFirst());
+    if (cells.length != header.size()) {
+      throw new IllegalArgumentException(cells.length + " cells, columns: " + header);
     }
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
       row.add(String.valueOf(cell));
+      characters += row.getLast().length() + GAP;
     }
     rows.add(row);
     return this;
@@ -47,6 +55,20 @@ public final class Table {
     most = width;
     flexible = List.of(columns);
     return this;
+  }
+
+  /// Roughly the length of the rows that have not been drained.
+  long characters() {
+    return characters;
+  }
+
+  /// Returns the text so far, and forgets its rows. Later rows get columns that are at least as
+  /// wide, and no header.
+  String drain() {
+    String text = toString();
+    rows.clear();
+    characters = 0;
+    return text;
   }
 
   @Override
@@ -65,13 +87,13 @@ public final class Table {
   }
 
   private int[] widths() {
-    int[] widths = new int[rows.getFirst().size()];
     for (List<String> row : rows) {
-      for (int i = 0; i < widths.length; i++) {
+      for (int i = 0; i < needed.length; i++) {
         int length = row.get(i).length();
-        widths[i] = length > longestThatCounts(i) ? widths[i] : Math.max(widths[i], length);
+        needed[i] = length > longestThatCounts(i) ? needed[i] : Math.max(needed[i], length);
       }
     }
+    int[] widths = needed.clone();
     long over = Arrays.stream(widths).asLongStream().sum() + GAP * (widths.length - 1L) - most;
     int widest = widestFlexible(widths);
     while (over > 0 && widest >= 0) {
@@ -88,8 +110,7 @@ public final class Table {
   }
 
   private int longestThatCounts(int column) {
-    boolean mayStandOut =
-        most == Integer.MAX_VALUE && flexible.contains(rows.getFirst().get(column));
+    boolean mayStandOut = most == Integer.MAX_VALUE && flexible.contains(header.get(column));
     return mayStandOut ? COMFORTABLE : Integer.MAX_VALUE;
   }
 
@@ -97,7 +118,7 @@ public final class Table {
   private int widestFlexible(int[] widths) {
     int widest = -1;
     for (int i = 0; i < widths.length; i++) {
-      boolean mayBeCut = widths[i] > MIN_WIDTH && flexible.contains(rows.getFirst().get(i));
+      boolean mayBeCut = widths[i] > MIN_WIDTH && flexible.contains(header.get(i));
       if (mayBeCut && (widest < 0 || widths[i] > widths[widest])) {
         widest = i;
       }

@@ -85,16 +85,16 @@ abstract class EventDecisionCommand extends ToolCommand {
         ListFailedEventsRequest.newBuilder()
             .setService(service)
             .setConsumer(consumer)
-            .setOnlyDead(dead)
-            .setLimit(IDS_PER_REQUEST);
-    FailedEventPage page;
-    do {
-      page = tools.read(node -> node.listFailedEvents(request.build()));
-      if (page.getEventsCount() > 0) {
-        var _ = send(tools, page.getEventsList().stream().map(it -> it.getId()).toList());
-      }
-      request.setFrom(page.getNext());
-    } while (page.hasNext());
+            .setOnlyDead(dead);
+    var _ =
+        ToolPages.of(tools, request)
+            .forEach(
+                Long.MAX_VALUE,
+                page ->
+                    page.stream()
+                        .map(FailedEventPage.Event::getId)
+                        .gather(Gatherers.windowFixed(IDS_PER_REQUEST))
+                        .forEach(some -> send(tools, some)));
     if (decided == 0) {
       context.report("the consumer has no " + (dead ? "dead letters" : "failed events"));
     }

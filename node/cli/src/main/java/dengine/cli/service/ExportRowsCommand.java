@@ -155,14 +155,13 @@ final class ExportRowsCommand extends ToolCommand {
         lines.remainderOf(tables.isEmpty() ? defaultTables(info, lines) : tables)) {
       String printed = rest.getFromKey();
       var _ =
-          RowsCommand.read(
-              tools,
-              rest.setService(service),
-              Long.MAX_VALUE,
-              page ->
-                  lines.print(
-                      rest.getTable(),
-                      page.stream().filter(row -> !row.getKey().equals(printed)).toList()));
+          ToolPages.of(tools, rest.setService(service))
+              .forEach(
+                  Long.MAX_VALUE,
+                  page ->
+                      lines.print(
+                          rest.getTable(),
+                          page.stream().filter(row -> !row.getKey().equals(printed)).toList()));
     }
   }
 

@@ -1,10 +1,10 @@
 package dengine.cli.service;
 
-import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.ServiceToolCalls;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
+import dengine.cli.output.Listing;
 import dengine.cli.output.OutputOption;
 import dengine.cli.output.Table;
 import dengine.proto.v1.FailedEventPage;
@@ -12,7 +12,6 @@ import dengine.proto.v1.ListFailedEventsRequest;
 import dengine.proto.v1.ServiceInfo;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -47,14 +46,12 @@ final class FailedEventsCommand extends ToolCommand {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "The most events to show. Default: 100.")
-  int limit = 100;
+      description = "The most events to show. Default: all, or 100 on a terminal.")
+  @Nullable Long limit;
 
   @Override
   int run(ServiceToolCalls tools) {
-    if (limit < 1) {
-      throw CommandException.usage("--limit " + limit + ": permitted: 1 or more");
-    }
+    long maxEvents = Listing.limit(context, limit, TERMINAL_ITEMS);
     ServiceInfo info = find(list(tools), service);
     if (!consumer.isEmpty()) {
       var _ = ConsumersCommand.find(info, consumer);
@@ -64,16 +61,10 @@ final class FailedEventsCommand extends ToolCommand {
             .setService(service)
             .setConsumer(consumer)
             .setOnlyDead(dead);
-    List<FailedEventPage.Event> events = new ArrayList<>();
-    FailedEventPage page;
-    do {
-      request.setLimit(limit - events.size());
-      page = tools.read(node -> node.listFailedEvents(request.build()));
-      events.addAll(page.getEventsList());
-      request.setFrom(page.getNext());
-    } while (page.hasNext() && events.size() < limit);
-    print(events);
-    if (page.hasNext()) {
+    var events = new Listing<>(context, output.format, layout());
+    boolean more = ToolPages.of(tools, request).forEach(maxEvents, events::add).isPresent();
+    events.finish();
+    if (more) {
       context.report("there may be more events; raise --limit");
     }
     if (info.getPaused()) {
@@ -82,24 +73,20 @@ final class FailedEventsCommand extends ToolCommand {
     return ExitCode.OK;
   }
 
-  private void print(List<FailedEventPage.Event> events) {
-    Table table =
+  private Listing.Layout<FailedEventPage.Event> layout() {
+    return new Listing.Layout<>(
         new Table("CONSUMER", "ID", "ATTEMPTS", "NEXT ATTEMPT", "ERROR", "EVENT")
-            .within(FormatOptions.width(context), "ERROR", "EVENT");
-    for (FailedEventPage.Event event : events) {
-      table.row(
-          text(event.getConsumer()),
-          text(event.getId()),
-          event.getAttempts(),
-          event.getDead() ? "dead letter" : time(event.getRetryAtMs()),
-          text(event.getError()),
-          text(event.getValue()));
-    }
-    output.format.print(
-        context,
-        table,
-        events.stream().map(FailedEventsCommand::json).toList(),
-        events.stream().map(event -> text(event.getId())).toList());
+            .within(FormatOptions.width(context), "ERROR", "EVENT"),
+        event ->
+            List.of(
+                text(event.getConsumer()),
+                text(event.getId()),
+                event.getAttempts(),
+                event.getDead() ? "dead letter" : time(event.getRetryAtMs()),
+                text(event.getError()),
+                text(event.getValue())),
+        FailedEventsCommand::json,
+        event -> Listing.line(text(event.getId())));
   }
 
   private static String time(long millis) {

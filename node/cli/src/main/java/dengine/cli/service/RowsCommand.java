@@ -6,16 +6,18 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.context.ServiceToolCalls;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
+import dengine.cli.output.Listing;
 import dengine.cli.output.OutputOption;
 import dengine.cli.output.Table;
+import dengine.proto.v1.ExportRowsRequest;
 import dengine.proto.v1.LookUpRowsRequest;
 import dengine.proto.v1.ReadRowsRequest;
 import dengine.proto.v1.RowPage;
+import dengine.proto.v1.ServiceToolsGrpc;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,8 +32,6 @@ import picocli.CommandLine.Parameters;
       "Exit code 1: there is no row with the KEY."
     })
 final class RowsCommand extends ToolCommand {
-  private static final int PAGE_ROWS = 1000;
-
   @Mixin OutputOption output = new OutputOption();
 
   @Parameters(index = "0", paramLabel = "SERVICE", description = "The service's name.")
@@ -66,39 +66,56 @@ final class RowsCommand extends ToolCommand {
       description = "With --index: continue where the same lookup has stopped.")
   String cursor = "";
 
-  @Option(names = "--limit", paramLabel = "N", description = "The most rows to show. Default: 100.")
-  int limit = 100;
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "The most rows to show. Default: all, or 100 on a terminal.")
+  @Nullable Long limit;
 
-  /// Reads one page.
-  private interface Pages {
-    /// @param from empty for the first page
-    RowPage read(ByteString from, int rows);
-  }
+  /// Why a lookup may have missed rows.
+  private String caveat = "";
 
   @Override
   int run(ServiceToolCalls tools) {
-    if (limit < 1) {
-      throw CommandException.usage("--limit " + limit + ": permitted: 1 or more");
-    }
+    long maxRows = Listing.limit(context, limit, TERMINAL_ITEMS);
     keys.replaceAll(ToolCommand::argument);
-    List<RowPage.Row> rows = new ArrayList<>();
-    RowPage last = index == null ? byKey(tools, rows) : byIndex(tools, index, rows);
-
-    print(rows);
-    if (!last.getCaveat().isEmpty()) {
-      context.report("warning: " + text(last.getCaveat()));
+    ToolPages<RowPage.Row> pages = index == null ? byKey(tools) : byIndex(tools, index);
+    var rows = new Listing<>(context, output.format, layout());
+    Optional<ByteString> next = Optional.empty();
+    if (maxRows == Long.MAX_VALUE && index == null && from == null) {
+      readAtOneRevision(tools, pages, rows);
+    } else {
+      next = pages.forEach(maxRows, rows::add);
     }
-    if (last.hasNext()) {
+    rows.finish();
+
+    if (!caveat.isEmpty()) {
+      context.report("warning: " + text(caveat));
+    }
+    if (next.isPresent()) {
       context.report(
           index == null
               ? "there are more rows; use --from or --limit, or `service export`"
               : "there are more rows; raise --limit, or continue with --cursor "
-                  + HexFormat.of().formatHex(last.getNext().toByteArray()));
+                  + HexFormat.of().formatHex(next.get().toByteArray()));
     }
-    return !keys.isEmpty() && rows.isEmpty() ? ExitCode.NEGATIVE : ExitCode.OK;
+    return !keys.isEmpty() && rows.size() == 0 ? ExitCode.NEGATIVE : ExitCode.OK;
   }
 
-  private RowPage byKey(ServiceToolCalls tools, List<RowPage.Row> rows) {
+  /// Tries a single page first, because a node runs only a few exports at a time.
+  private void readAtOneRevision(
+      ServiceToolCalls tools, ToolPages<RowPage.Row> pages, Listing<RowPage.Row> rows) {
+    ToolPages.Page<RowPage.Row> first = pages.read(ByteString.EMPTY, ToolPages.PAGE_ITEMS);
+    if (first.next().isEmpty()) {
+      rows.add(first.items());
+      return;
+    }
+    var request = ExportRowsRequest.newBuilder().setService(service).addTables(table);
+    tools.stream(
+        ServiceToolsGrpc.getExportRowsMethod(), request.build(), it -> rows.add(it.getRowsList()));
+  }
+
+  private ToolPages<RowPage.Row> byKey(ServiceToolCalls tools) {
     if (keys.size() > 1) {
       throw CommandException.usage(
           "several values need --index; write a key that is a record as one JSON object");
@@ -112,10 +129,10 @@ final class RowsCommand extends ToolCommand {
     var request = ReadRowsRequest.newBuilder().setService(service).setTable(table);
     keys.forEach(request::setKey);
     Optional.ofNullable(from).map(ToolCommand::argument).ifPresent(request::setFromKey);
-    return read(tools, request, limit, rows::addAll);
+    return ToolPages.of(tools, request);
   }
 
-  private RowPage byIndex(ServiceToolCalls tools, String name, List<RowPage.Row> rows) {
+  private ToolPages<RowPage.Row> byIndex(ServiceToolCalls tools, String name) {
     if (from != null) {
       throw CommandException.usage("--from takes a row's key; with --index, use --cursor");
     }
@@ -125,12 +142,14 @@ final class RowsCommand extends ToolCommand {
             .setTable(table)
             .setIndex(name)
             .addAllValues(keys);
-    Pages pages =
-        (start, count) ->
-            tools.read(
-                node -> node.lookUpRows(request.setFrom(start).setLimit(count).build()),
-                "look up rows by an index");
-    return read(pages, parseCursor(), limit, rows::addAll);
+    ByteString first = parseCursor();
+    return (start, maxRows) -> {
+      request.setFrom(start.isEmpty() ? first : start).setLimit(maxRows);
+      RowPage page =
+          tools.read(node -> node.lookUpRows(request.build()), "look up rows by an index");
+      caveat = page.getCaveat();
+      return new ToolPages.Page<>(page.getRowsList(), page.hasNext(), page.getNext());
+    };
   }
 
   private ByteString parseCursor() {
@@ -141,48 +160,12 @@ final class RowsCommand extends ToolCommand {
     }
   }
 
-  private void print(List<RowPage.Row> rows) {
-    Table shown = new Table("KEY", "ROW").within(FormatOptions.width(context), "KEY", "ROW");
-    rows.forEach(row -> shown.row(text(row.getKey()), text(row.getValue())));
-    output.format.print(
-        context,
-        shown,
-        rows.stream()
-            .map(
-                row ->
-                    Json.object(
-                        "key", new Json.Raw(row.getKey()), "value", new Json.Raw(row.getValue())))
-            .toList(),
-        rows.stream().map(row -> text(row.getValue())).toList());
-  }
-
-  /// Reads rows in the order of their keys, and returns the last page.
-  static RowPage read(
-      ServiceToolCalls tools,
-      ReadRowsRequest.Builder request,
-      long limit,
-      Consumer<List<RowPage.Row>> sink) {
-    Pages pages =
-        (start, count) -> {
-          if (!start.isEmpty()) {
-            request.setFrom(start);
-          }
-          return tools.read(node -> node.readRows(request.setLimit(count).build()));
-        };
-    return read(pages, ByteString.EMPTY, limit, sink);
-  }
-
-  private static RowPage read(
-      Pages pages, ByteString start, long limit, Consumer<List<RowPage.Row>> sink) {
-    ByteString from = start;
-    for (long left = limit; ; ) {
-      RowPage page = pages.read(from, (int) Math.min(left, PAGE_ROWS));
-      sink.accept(page.getRowsList());
-      left -= page.getRowsCount();
-      if (!page.hasNext() || left <= 0) {
-        return page;
-      }
-      from = page.getNext();
-    }
+  private Listing.Layout<RowPage.Row> layout() {
+    return new Listing.Layout<>(
+        new Table("KEY", "ROW").within(FormatOptions.width(context), "KEY", "ROW"),
+        row -> List.of(text(row.getKey()), text(row.getValue())),
+        row ->
+            Json.object("key", new Json.Raw(row.getKey()), "value", new Json.Raw(row.getValue())),
+        row -> Listing.line(text(row.getValue())));
   }
 }

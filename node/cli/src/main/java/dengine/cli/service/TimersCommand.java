@@ -7,6 +7,7 @@ import dengine.cli.context.ExitCode;
 import dengine.cli.context.ServiceToolCalls;
 import dengine.cli.output.FormatOptions;
 import dengine.cli.output.Json;
+import dengine.cli.output.Listing;
 import dengine.cli.output.OutputOption;
 import dengine.cli.output.Table;
 import dengine.proto.v1.InterveneRequest;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,8 +31,6 @@ import picocli.CommandLine.Parameters;
     name = "timers",
     description = "List a service's pending timers in the order of their ids.")
 final class TimersCommand extends ToolCommand {
-  private static final int PAGE_TIMERS = 1000;
-
   @Mixin OutputOption output = new OutputOption();
 
   @Parameters(paramLabel = "SERVICE", description = "The service's name.")
@@ -44,26 +42,22 @@ final class TimersCommand extends ToolCommand {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "The most timers to show. Default: 100.")
-  int limit = 100;
+      description = "The most timers to show. Default: all, or 100 on a terminal.")
+  @Nullable Long limit;
 
   @Override
   int run(ServiceToolCalls tools) {
-    if (limit < 1) {
-      throw CommandException.usage("--limit " + limit + ": permitted: 1 or more");
-    }
-    List<TimerPage.Timer> timers = new ArrayList<>();
-    boolean more = read(tools, service, failed, limit, timers::add);
-    Table table =
-        new Table("ID", "DUE IN", "FAILURES", "TIMER")
-            .within(FormatOptions.width(context), "TIMER");
-    timers.forEach(
-        it -> table.row(text(it.getId()), dueIn(it), it.getFailures(), text(it.getValue())));
-    output.format.print(
-        context,
-        table,
-        timers.stream().map(TimersCommand::json).toList(),
-        timers.stream().map(it -> text(it.getId())).toList());
+    long maxTimers = Listing.limit(context, limit, TERMINAL_ITEMS);
+    var layout =
+        new Listing.Layout<TimerPage.Timer>(
+            new Table("ID", "DUE IN", "FAILURES", "TIMER")
+                .within(FormatOptions.width(context), "TIMER"),
+            it -> List.of(text(it.getId()), dueIn(it), it.getFailures(), text(it.getValue())),
+            TimersCommand::json,
+            it -> Listing.line(text(it.getId())));
+    var timers = new Listing<>(context, output.format, layout);
+    boolean more = pages(tools, service, failed).forEach(maxTimers, timers::add).isPresent();
+    timers.finish();
     if (more) {
       context.report("there may be more timers; raise --limit");
     }
@@ -87,25 +81,10 @@ final class TimersCommand extends ToolCommand {
         new Json.Raw(timer.getValue()));
   }
 
-  /// Returns whether more timers may follow.
-  private static boolean read(
-      ServiceToolCalls tools,
-      String service,
-      boolean onlyFailed,
-      long limit,
-      Consumer<TimerPage.Timer> sink) {
-    var request = ListTimersRequest.newBuilder().setService(service).setOnlyFailed(onlyFailed);
-    for (long left = limit; left > 0; ) {
-      request.setLimit((int) Math.min(left, PAGE_TIMERS));
-      TimerPage page = tools.read(node -> node.listTimers(request.build()));
-      page.getTimersList().forEach(sink);
-      if (!page.hasNext()) {
-        return false;
-      }
-      left -= page.getTimersCount();
-      request.setFrom(page.getNext());
-    }
-    return true;
+  private static ToolPages<TimerPage.Timer> pages(
+      ServiceToolCalls tools, String service, boolean onlyFailed) {
+    return ToolPages.of(
+        tools, ListTimersRequest.newBuilder().setService(service).setOnlyFailed(onlyFailed));
   }
 
   /// Decides about failed timers.
@@ -141,7 +120,9 @@ final class TimersCommand extends ToolCommand {
 
     private Set<String> listFailed(ServiceToolCalls tools) {
       listed.clear();
-      var _ = read(tools, service, true, Long.MAX_VALUE, it -> listed.add(it.getId()));
+      var _ =
+          pages(tools, service, true)
+              .forEach(Long.MAX_VALUE, page -> page.forEach(it -> listed.add(it.getId())));
       return listed;
     }
 

@@ -13,6 +13,8 @@ import java.util.List;
 
 /// A command that uses a node's tools for services.
 abstract class ToolCommand extends ClusterCommand {
+  /// How much of a list a terminal gets without `--limit`.
+  static final int TERMINAL_ITEMS = 100;
 
   abstract int run(ServiceToolCalls tools);
 

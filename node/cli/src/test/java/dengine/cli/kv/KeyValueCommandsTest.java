@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.api.Bytes;
 import dengine.api.ReadPolicy;
+import dengine.api.Scan;
 import dengine.cli.Shell;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -171,6 +173,30 @@ final class KeyValueCommandsTest {
 
     shell.run("scan", "--limit", "1", "-o", "json", "-p", "EVENTUAL");
     assertThat(shell.out).endsWith("\"next\":\"user/1\"}\n");
+  }
+
+  @Test
+  void onlyATerminalGetsAPartOfAScan() {
+    shell.store.pageSize = Scan.MAX_LIMIT;
+    IntStream.range(0, 1001).forEach(i -> shell.store.blockingClient().put("k" + i, "v"));
+    shell.environment.put("COLUMNS", "80"); // exported by a shell, not set by the launcher
+
+    assertThat(shell.run("scan", "-o", "value")).isZero();
+    assertThat(shell.out).hasLineCount(1001);
+    assertThat(shell.err).isEmpty();
+
+    shell.useTerminal();
+    assertThat(shell.run("scan", "-o", "value")).isZero();
+    assertThat(shell.out).hasLineCount(1000);
+    assertThat(shell.err).contains("continue with --from k999");
+  }
+
+  @Test
+  void anEmptyScanIsValidInEveryFormat() {
+    assertThat(shell.run("scan", "-o", "json")).isZero();
+    assertThat(shell.out).isEqualTo("{\"revision\":0,\"entries\":[]}\n");
+    assertThat(shell.run("scan", "--keys")).isZero();
+    assertThat(shell.out).isEqualTo("KEY  REVISION  VERSION\n");
   }
 
   @Test

@@ -68,7 +68,7 @@ final class RangeCommandsTest {
     assertThat(shell.run("scan", "/j/", "--end", "/j/")).isEqualTo(2);
     assertThat(shell.err).contains("its end must come after /j/");
     assertThat(shell.run("scan", "--order", "size")).isEqualTo(2);
-    assertThat(shell.run("scan", "--reverse", "--limit", "0")).isEqualTo(3);
+    assertThat(shell.run("scan", "--reverse", "--limit", "0")).isEqualTo(2);
   }
 
   @Test

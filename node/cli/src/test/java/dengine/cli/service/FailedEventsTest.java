@@ -164,8 +164,9 @@ final class FailedEventsTest {
   @Tag("medium")
   void listsAndDecisionsSpanPagesAndBadInputIsRejected() {
     try (var engine = start("data", SLOW)) {
-      failOn(engine, IntStream.range(0, 90).mapToObj(i -> "user" + i).toArray(String[]::new));
-      assertThat(status()).contains("are being retried: 90");
+      failOn(engine, IntStream.range(0, 110).mapToObj(i -> "user" + i).toArray(String[]::new));
+      assertThat(status()).contains("are being retried: 110");
+      assertThat(ids()).hasSize(110);
       assertThat(output("service", "failed-events", "post", "--limit", "7", "-o", "value"))
           .hasLineCount(7);
       assertThat(post.shell.err).contains("raise --limit");
@@ -179,8 +180,8 @@ final class FailedEventsTest {
       assertRejected("cannot be edited", "delete", "dengine.retries", "consumers", owner);
       isDown = false;
 
-      assertThat(output("service", "retry-event", "post", "mail", "--all")).hasLineCount(90);
-      eventually(() -> assertThat(sent).hasSize(90).doesNotHaveDuplicates());
+      assertThat(output("service", "retry-event", "post", "mail", "--all")).hasLineCount(110);
+      eventually(() -> assertThat(sent).hasSize(110).doesNotHaveDuplicates());
     }
   }
 
