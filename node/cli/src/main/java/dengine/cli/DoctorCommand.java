@@ -36,7 +36,8 @@ import picocli.CommandLine.Option;
     description = {
       "Check whether this machine is suitable for a node: Java, disk, clock, port,"
           + " limits, memory, configuration.",
-      "If a node is running at --listen, also check its data usage, settings and backups.",
+      "If a node is running at --listen, also check its data usage, settings and backups. That"
+          + " is skipped if the node needs security options that are not given.",
       "Takes a few seconds. Exit code 1: a node cannot run here, or the state of the node that runs"
           + " here is disputed, diverged or being repaired."
     })
@@ -146,16 +147,10 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
     List<String> asked = List.of(address.toString());
     boolean portFree = isPortFree(findings);
     for (NodeReport report : security.connector(context, asked).status(asked, PATIENCE)) {
-      if (report instanceof NodeReport.Unreachable(_, String reason, String remedy) && !portFree) {
-        String why = reason + (remedy.isEmpty() ? "" : "; " + remedy);
-        findings.add(
-            new Finding(
-                "data",
-                Finding.Verdict.WARNING,
-                "not checked, because " + address + " could not be queried: " + why));
+      if (report instanceof NodeReport.Unreachable node && !portFree) {
+        addUnasked(node, findings);
       } else if (report instanceof NodeReport.Reachable node) {
-        String found = "node " + node.id() + " is running at " + address;
-        findings.replaceAll(f -> isPort(f) ? new Finding("port", Finding.Verdict.OK, found) : f);
+        confirmPort("node " + node.id() + " is running at " + address, findings);
       }
       if (report instanceof NodeReport.Reachable member && member.details().isPresent()) {
         NodeReport.Details known = member.details().get();
@@ -179,6 +174,24 @@ final class DoctorCommand extends CliCommand implements Callable<Integer> {
         known.configWarnings().forEach(warning -> findings.add(ofSetting(warning)));
       }
     }
+  }
+
+  /// A node that rejects strangers is healthy. Its certificate need not name its listen address.
+  private void addUnasked(NodeReport.Unreachable node, List<Finding> findings) {
+    boolean isGuarded = node.lacksOptions(security.hasCredentials());
+    if (isGuarded) {
+      confirmPort("a node is running at " + node.address(), findings);
+    }
+    String why = node.reason() + (node.remedy().isEmpty() ? "" : "; " + node.remedy());
+    findings.add(
+        new Finding(
+            "data",
+            isGuarded ? Finding.Verdict.SKIPPED : Finding.Verdict.WARNING,
+            "not checked, because " + node.address() + " could not be queried: " + why));
+  }
+
+  private static void confirmPort(String found, List<Finding> findings) {
+    findings.replaceAll(f -> isPort(f) ? new Finding("port", Finding.Verdict.OK, found) : f);
   }
 
   private static boolean isPort(Finding finding) {

@@ -17,6 +17,7 @@ import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -69,6 +70,38 @@ final class SecureServerTest {
 
   private String file(String name) {
     return directory.resolve("tls").resolve(name).toString();
+  }
+
+  @Test
+  @Tag("medium")
+  void doctorSkipsAHealthyNodeThatItMayNotAskButWarnsOfARejectedCertificate() {
+    String trust = "--tls-ca=" + file("ca.crt");
+    String[] alice = {trust, "--cert=" + file("alice.crt"), "--key=" + file("alice.key")};
+    String[] skipped = {"port ok", "data skipped"};
+
+    assertThat(doctor()).containsExactly(skipped);
+    assertThat(doctor(trust)).containsExactly(skipped);
+    assertThat(doctor(trust, "--tls-server-name=n1.example")).containsExactly(skipped);
+    assertThat(doctor(alice)).containsExactly("port ok", "data ok");
+
+    String other = directory.resolve("other").toString();
+    shell.run("cert", "ca", "-d", other);
+    shell.run("cert", "client", "eve", "-d", other);
+    assertThat(doctor(trust, "--cert=" + other + "/eve.crt", "--key=" + other + "/eve.key"))
+        .contains("data warning");
+    assertThat(doctor("--tls-ca=" + other + "/ca.crt")).contains("data warning");
+  }
+
+  /// The verdicts that do not depend on this machine.
+  private List<String> doctor(String... options) {
+    Stream<String> command = Stream.of("doctor", "-d" + directory, "--listen=" + server.address());
+    shell.run(Stream.concat(command, Stream.of(options)).toArray(String[]::new));
+    return shell
+        .out
+        .lines()
+        .filter(line -> line.matches("(port|data|folder|config) .*"))
+        .map(line -> line.replaceFirst("(\\w+) +(\\w+).*", "$1 $2"))
+        .toList();
   }
 
   @Test

@@ -89,7 +89,7 @@ public final class ConnectionOptions {
 
   /// Whether the command has connected with a password or a client certificate.
   public boolean hasCredentials() {
-    return security.hasPassword() || security.hasCertificate();
+    return security.hasCredentials();
   }
 
   /// The timeout given on the command line, if any.

@@ -36,7 +36,8 @@ record NodeFailure(String reason, String remedy) {
               : new NodeFailure("not a d-engine for Java server", "");
       case UNAUTHENTICATED ->
           new NodeFailure(
-              "authentication is required", "authenticate with --user and --password-file");
+              NodeReport.Unreachable.UNAUTHENTICATED,
+              "authenticate with --user and --password-file");
       case PERMISSION_DENIED ->
           new NodeFailure(
               String.valueOf(status.getDescription()),

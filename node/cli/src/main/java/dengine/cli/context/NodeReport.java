@@ -3,6 +3,7 @@ package dengine.cli.context;
 import dengine.engine.ReplicaStatus;
 import dengine.grpc.admin.BackupSummary;
 import dengine.proto.v1.ServiceStatus;
+import dengine.tls.TlsProblem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,9 +80,25 @@ public sealed interface NodeReport {
     /// The reason of a node that is there but silent, for instance because it pauses.
     static final String SILENT = "no answer in time";
 
+    static final String UNAUTHENTICATED = "authentication is required";
+
     /// Without a remedy.
     public Unreachable(String address, String reason) {
       this(address, reason, "");
+    }
+
+    /// Whether a node runs at the address, and the command only lacks the options to talk to it.
+    ///
+    /// @param hasCredentials whether the command has presented a password or a certificate
+    public boolean lacksOptions(boolean hasCredentials) {
+      return is(TlsProblem.TLS_ONLY)
+          || is(TlsProblem.TLS_BY_DEFAULT)
+          || is(TlsProblem.OTHER_NAME)
+          || (!hasCredentials && (is(TlsProblem.REFUSED) || reason.equals(UNAUTHENTICATED)));
+    }
+
+    private boolean is(TlsProblem problem) {
+      return reason.equals(problem.toString());
     }
 
     /// Whether the node may still respond later.

@@ -171,9 +171,9 @@ public final class SecurityOptions {
     return secret != null;
   }
 
-  /// Whether [#connector] has found a client certificate.
-  boolean hasCertificate() {
-    return hasCertificate;
+  /// Whether [#connector] has found a password or a client certificate.
+  public boolean hasCredentials() {
+    return hasPassword() || hasCertificate;
   }
 
   private char[] password(String name, CommandContext context, ClientFile file) {

@@ -11,6 +11,8 @@ public record Finding(String subject, Verdict verdict, String detail) {
   public enum Verdict {
     /// Everything is fine.
     OK,
+    /// The check needs options that were not given.
+    SKIPPED,
     /// A node can run, but more slowly or less safely.
     WARNING,
     /// A node cannot run.
