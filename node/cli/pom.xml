@@ -166,7 +166,9 @@
               <outputFile>${project.build.directory}/train.log</outputFile>
               <arguments>
                 <argument>-XX:AOTCacheOutput=${project.build.directory}/dengine.aot</argument>
+                <argument>-XX:+IgnoreUnrecognizedVMOptions</argument>
                 <argument>-XX:+UnlockDiagnosticVMOptions</argument>
+                <argument>-XX:-ReduceAllocationMerges</argument>
                 <argument>-XX:-AOTAdapterCaching</argument>
                 <argument>-XX:-AOTStubCaching</argument>
                 <argument>-XX:+UseCompactObjectHeaders</argument>

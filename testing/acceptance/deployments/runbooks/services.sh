@@ -22,6 +22,7 @@ chmod +x /mnt/bin/dengine
 # start_application <name> <file for mails> <setting>...
 start_application() {
   "$jdk/bin/java" -Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
+    -XX:+IgnoreUnrecognizedVMOptions -XX:+UnlockDiagnosticVMOptions -XX:-ReduceAllocationMerges \
     -cp "classes:$libraries" Site "${@:2}" storage.state_machine=rocksdb cluster.serve_clients=true \
     monitoring.{service,data}_tools=true raft.election.election_timeout_min=2s >"/mnt/$1.log" 2>&1 &
 }
