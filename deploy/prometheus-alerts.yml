@@ -288,13 +288,23 @@ groups:
           description: "It fails or hangs on one event, and commands are rejected once the feed is full. 'dengine status' names the event. Fix the cause, or use 'dengine service skip'."
 
       - alert: DEngineConsumerBehind
-        expr: dengine_service_feed_size_bytes > 24 * 1024 * 1024
+        # Three quarters of the feed's limit, which is 32 MiB or an eighth of the quota, whichever is less.
+        expr: dengine_service_feed_size_bytes > 0.75 * 32 * 1024 * 1024 or dengine_service_feed_size_bytes{service!=""} > on (job, instance, node) group_left () 0.75 * dengine_store_limit_bytes / 8
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "The feed on node {{ $labels.node }} of {{ $labels.job }} is filling up behind a consumer."
-          description: "Commands are rejected at 32 MiB. The consumer is paused, is too slow, or does not run on the leader; see 'dengine service consumers'."
+          description: "Commands are rejected at 32 MiB, or at an eighth of the quota if that is less. The consumer is paused, is too slow, or does not run on the leader; see 'dengine service consumers'."
+
+      - alert: DEngineServicePaused
+        expr: max by (job, service) (dengine_service_paused) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A service of {{ $labels.job }} has been paused for 15 minutes, so its timers and consumers do not run."
+          description: "A service stays paused after 'dengine service pause', and after a restore or a recovery. When its data is correct, run 'dengine service resume SERVICE'."
 
       - alert: DEngineEventsFail
         expr: dengine_service_consumer_retries > 0 unless dengine_service_paused == 1
@@ -347,6 +357,7 @@ groups:
         annotations:
           summary: "A service's idempotency keys on node {{ $labels.node }} of {{ $labels.job }} take {{ $value | humanizePercentage }} of their share."
           description: "At 100%, commands with a new key are rejected. Raise limits.max_data_size on all nodes, or shorten the retention of the keys; see 'dengine status'."
+
       - alert: DEngineIndexNotReady
         expr: dengine_service_indexes_unready > 0
         for: 15m

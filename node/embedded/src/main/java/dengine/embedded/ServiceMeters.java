@@ -200,8 +200,8 @@ final class ServiceMeters {
     state.gauge(
         "dengine.service.feed.size",
         Meters.BYTES,
-        "memory of the events in the feed; above 32 MiB, a consumer is behind and commands are"
-            + " rejected",
+        "memory of the events in the feed; commands are rejected above 32 MiB or, with tables,"
+            + " an eighth of the quota if that is less",
         ServiceSummary::feedBytes);
     state.gauge(
         "dengine.service.consumer.lag",
