@@ -9,6 +9,9 @@
 #   docker run --name n1 --volume n1:/var/lib/dengine --env DENGINE__SECURITY__TLS__MODE=off --stop-timeout 60 dengine
 #   docker exec n1 dengine put greeting hello
 #
+# Backups need a volume of their own, so the image does not enable them. For production, add:
+# --volume n1-backups:/var/backups/dengine --env DENGINE__BACKUP__DIRECTORY=/var/backups/dengine
+#
 # The root file system may be read-only, but RocksDB loads its native library from /tmp, and jcmd needs /tmp too:
 # --read-only --volume /tmp
 
@@ -29,7 +32,7 @@ RUN ln -s /opt/dengine-* /opt/dengine \
   && install -D -m 644 /opt/dengine/deploy/container.toml /etc/dengine/dengine.toml \
   && echo 'dengine:x:10001:' >>/etc/group \
   && echo 'dengine:x:10001:10001::/var/lib/dengine:/usr/sbin/nologin' >>/etc/passwd \
-  && install -d -m 700 -o dengine -g dengine /var/lib/dengine
+  && install -d -m 700 -o dengine -g dengine /var/lib/dengine /var/backups/dengine
 
 ENV DENGINE_CONFIG=/etc/dengine/dengine.toml
 USER 10001:10001

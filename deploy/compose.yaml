@@ -33,26 +33,30 @@ x-settings: &settings
   DENGINE__SECURITY__TLS__MODE: "off"
   DENGINE_OPTS: -XX:MaxRAMPercentage=60
   DENGINE__CLUSTER__INITIAL_CLUSTER: 1=n1:9081,2=n2:9081,3=n3:9081
+  # The nodes share one volume for their hourly backups. They do not create a new cluster while it has any, so to start
+  # over, remove all volumes with `down --volumes`.
+  DENGINE__BACKUP__DIRECTORY: /var/backups/dengine
 
 services:
   n1:
     <<: *node
     environment: { <<: *settings, DENGINE__CLUSTER__NODE_ID: "1" }
-    volumes: ["n1:/var/lib/dengine", "/tmp"]
+    volumes: ["n1:/var/lib/dengine", "backups:/var/backups/dengine", "/tmp"]
     # The client port and the monitoring port. They are bound to loopback because TLS and authentication are off.
     ports: ["127.0.0.1:9081:9081", "127.0.0.1:9091:9082"]
   n2:
     <<: *node
     environment: { <<: *settings, DENGINE__CLUSTER__NODE_ID: "2" }
-    volumes: ["n2:/var/lib/dengine", "/tmp"]
+    volumes: ["n2:/var/lib/dengine", "backups:/var/backups/dengine", "/tmp"]
     ports: ["127.0.0.1:9082:9081", "127.0.0.1:9092:9082"]
   n3:
     <<: *node
     environment: { <<: *settings, DENGINE__CLUSTER__NODE_ID: "3" }
-    volumes: ["n3:/var/lib/dengine", "/tmp"]
+    volumes: ["n3:/var/lib/dengine", "backups:/var/backups/dengine", "/tmp"]
     ports: ["127.0.0.1:9083:9081", "127.0.0.1:9093:9082"]
 
 volumes:
   n1:
   n2:
   n3:
+  backups:

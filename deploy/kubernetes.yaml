@@ -107,6 +107,10 @@ spec:
               value: "dengine-{ordinal}.dengine-nodes.$(NAMESPACE).svc:9081"
             - name: DENGINE__CLUSTER__FIRST_ORDINAL
               value: "1"
+            # Hourly backups, of which the last 24 are kept. Copy them out of the cluster. A pod that has backups but no data
+            # only joins, so that losing all data volumes does not create an empty cluster.
+            - name: DENGINE__BACKUP__DIRECTORY
+              value: "/var/backups/dengine"
             # All pods share one wildcard certificate.
             - name: DENGINE__SECURITY__TLS__CERTIFICATE
               value: "/etc/dengine/tls/dengine.crt"
@@ -152,6 +156,7 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/dengine }
+            - { name: backups, mountPath: /var/backups/dengine }
             - { name: tls, mountPath: /etc/dengine/tls, readOnly: true }
             # RocksDB loads its native library from here, and jcmd needs the directory too.
             - { name: tmp, mountPath: /tmp }
@@ -169,3 +174,10 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: 10Gi } }
+    # Enough for 24 backups of a full store. Kubernetes cannot add a template to an existing StatefulSet.
+    - metadata:
+        name: backups
+        labels: { app.kubernetes.io/name: dengine }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: 20Gi } }

@@ -36,6 +36,7 @@ final class ContainersTest {
 
   /// Where the image has the files of `deploy/`.
   private static final String SECRET_MOUNT = "/etc/dengine/tls";
+  private static final String BACKUPS = "/var/backups/dengine";
   private static final String IN_IMAGE = "/opt/dengine/deploy/";
 
   private final Map<String, String> image = instructions();
@@ -50,10 +51,22 @@ final class ContainersTest {
         .containsEntry("ENV", "DENGINE_CONFIG=/etc/dengine/dengine.toml");
     assertThat(image.get("RUN"))
         .contains(IN_IMAGE + "container.toml /etc/dengine/dengine.toml")
+        .endsWith("-o dengine -g dengine " + image.get("VOLUME") + " " + BACKUPS)
         .contains("dengine:x:" + image.get("USER") + "::" + image.get("VOLUME") + ":");
     assertThat(node.dataDir().getParent()).hasToString(image.get("VOLUME"));
     assertThat(image.get("EXPOSE").split(" ")).containsExactly(ports(node));
     assertProbe(image.get("HEALTHCHECK").replaceAll(".* CMD |[\\[\\]\",]", "").split(" "));
+  }
+
+  @Test
+  void theUnitWaitsForTheDirectoriesOfTheSampleConfigurationAndMayWriteBackups() {
+    ServerConfig node = ServerConfig.builder().file(DEPLOY.resolve("dengine.toml")).build();
+    Path backups = node.backupDirectory().orElseThrow();
+
+    assertThat(read("dengine.service").lines())
+        .contains(
+            "RequiresMountsFor=" + node.dataDir().getParent() + " " + backups,
+            "ReadWritePaths=-" + backups);
   }
 
   @Test
@@ -74,6 +87,8 @@ final class ContainersTest {
           assertThat(node.members()).extracting(ClusterMember::id).containsExactly(1, 2, 3);
           String[] volume = list(service, "volumes").getFirst().toString().split(":", 2);
           volumes.add(volume[0]);
+          assertThat(node.backupDirectory()).hasValue(Path.of(BACKUPS));
+          assertThat(list(service, "volumes")).contains("backups:" + BACKUPS);
           assertThat(list(service, "volumes").getLast())
               .as("space for a piped backup")
               .isEqualTo("/tmp");
@@ -88,7 +103,8 @@ final class ContainersTest {
         });
 
     assertThat(ids).containsExactly(1, 2, 3);
-    assertThat(volumes).hasSize(3).isEqualTo(map(file, "volumes").keySet());
+    volumes.add("backups");
+    assertThat(volumes).hasSize(4).isEqualTo(map(file, "volumes").keySet());
     assertThat(published).doesNotHaveDuplicates();
   }
 
@@ -110,6 +126,7 @@ final class ContainersTest {
       ServerConfig node = configuration(List.of("server"), variables);
 
       assertThat(node.tls().mode()).isEqualTo(TlsMode.REQUIRE);
+      assertThat(node.backupDirectory()).hasValue(Path.of(BACKUPS));
       assertThat(node.nodeId()).isEqualTo(id);
       assertThat(addressOf(id, node)).hasToString("dengine-" + id + ".dengine-nodes.here.svc:9081");
       if (id <= 3) {
@@ -184,6 +201,8 @@ final class ContainersTest {
             Map.of(
                 image.get("VOLUME"),
                 map(map(list(set, "volumeClaimTemplates").getFirst()), "metadata").get("name"),
+                BACKUPS,
+                map(map(list(set, "volumeClaimTemplates").getLast()), "metadata").get("name"),
                 SECRET_MOUNT,
                 map(list(pod, "volumes").getFirst()).get("name"),
                 "/tmp",
