@@ -43,6 +43,9 @@ public final class RestoreMark {
 
   /// Edits the rows of services while they are copied, in the order of their keys.
   public interface RowEditor {
+    /// Whether the copy has this row. The other methods are called only if it does.
+    boolean keeps(byte[] key);
+
     /// The row's key in the copy. Rows must keep their order.
     byte[] newKey(byte[] key, byte[] value);
 
@@ -90,6 +93,9 @@ public final class RestoreMark {
 
   private static void copyRow(StateInput in, StateOutput out, RowEditor rows) throws IOException {
     byte[] oldKey = Arrays.copyOf(in.content(), in.keyLength());
+    if (!rows.keeps(oldKey)) {
+      return;
+    }
     byte[] oldValue =
         Arrays.copyOfRange(in.content(), oldKey.length, oldKey.length + in.valueLength());
     byte[] key = rows.newKey(oldKey, oldValue);

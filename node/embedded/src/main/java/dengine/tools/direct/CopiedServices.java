@@ -17,8 +17,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Pauses and renumbers the services with tables while a restore copies their rows, and notes their
-/// names. Serves one copy. Not thread-safe.
+/// names. Leaves out the HTTP sessions. Serves one copy. Not thread-safe.
 public final class CopiedServices implements RestoreMark.RowEditor {
+
+  /// Its users may have logged out since. The application adds it again, as a new service.
+  private static final String HTTP_SESSIONS = "dengine.sessions";
+
   private final boolean pauses;
   private final @Nullable Renumbering numbers;
   private final List<String> paused = new ArrayList<>();
@@ -46,6 +50,11 @@ public final class CopiedServices implements RestoreMark.RowEditor {
   public NewDirectory.Gap gapOf(long revisions) {
     return new NewDirectory.Gap(
         revisions, (from, to) -> RestoreMark.skipRevisions(revisions, from, to, this));
+  }
+
+  @Override
+  public boolean keeps(byte[] key) {
+    return !serviceOf(key).equals(HTTP_SESSIONS);
   }
 
   @Override
