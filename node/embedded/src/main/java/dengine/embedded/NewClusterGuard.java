@@ -13,7 +13,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /// Keeps a node without data from creating a cluster by accident (rule I10).
 ///
@@ -23,8 +22,6 @@ import java.util.Set;
 final class NewClusterGuard {
   private static final System.Logger LOG = SafeLogger.of(EmbeddedNode.class.getName());
   private static final String DIRECTORY = "cluster.db_root_dir";
-  private static final Set<String> OF_PATTERN =
-      Set.of("cluster.initial_size", "cluster.first_ordinal");
 
   private final EngineConfig config;
   private final ServerConfig settings;
@@ -50,10 +47,10 @@ final class NewClusterGuard {
     if (!isOnlyVoter() || DirectoryMarker.TEMPORARY.isIn(directory)) {
       return;
     }
-    Optional<String> why =
-        signOfEarlierData().or(this::signOfMissingPeers).or(this::missingPermission);
+    requireNoPartOfPattern();
+    Optional<String> why = signOfEarlierData().or(this::missingPermission);
     if (why.isPresent()) {
-      throw refusal(why.get());
+      throw refusal(setting(DIRECTORY), why.get());
     }
   }
 
@@ -77,17 +74,18 @@ final class NewClusterGuard {
     return DirectoryMarker.NEW_CLUSTER.isIn(directory) || DirectoryMarker.TEMPORARY.isIn(directory);
   }
 
-  private Optional<String> signOfMissingPeers() {
-    return settings.effective().stream()
-        .filter(it -> OF_PATTERN.contains(it.key()) && !(it.origin() instanceof Origin.BuiltIn))
-        .filter(unused -> settings.memberPattern().isEmpty())
-        .findFirst()
-        .map(
-            it ->
-                ("%s is set (%s), but cluster.member_pattern is not, so the node has no peers. Set"
-                        + " cluster.member_pattern, as in \"app-{ordinal}.app:9081\". For a single"
-                        + " node, remove %1$s")
-                    .formatted(it.key(), it.origin()));
+  /// A node that does have a pattern also has peers.
+  private void requireNoPartOfPattern() {
+    for (String key : List.of("cluster.initial_size", "cluster.first_ordinal")) {
+      EffectiveSetting part = setting(key);
+      if (!(part.origin() instanceof Origin.BuiltIn)) {
+        throw refusal(
+            part,
+            ("%s is set (%s), but the node has no peers. Set cluster.member_pattern, as in"
+                    + " \"app-{ordinal}.app:9081\". For a single node, remove %1$s")
+                .formatted(key, part.origin()));
+      }
+    }
   }
 
   private Optional<String> missingPermission() {
@@ -165,15 +163,15 @@ final class NewClusterGuard {
         .formatted(backup, directory, config.nodeId());
   }
 
-  private ConfigException refusal(String why) {
-    EffectiveSetting setting =
-        settings.effective().stream()
-            .filter(one -> one.key().equals(DIRECTORY))
-            .findFirst()
-            .orElseThrow();
-    return ConfigException.of(
-        List.of(
-            ConfigProblem.of(
-                setting.origin(), DIRECTORY, "the node does not create a new cluster: " + why)));
+  private EffectiveSetting setting(String key) {
+    return settings.effective().stream()
+        .filter(one -> one.key().equals(key))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static ConfigException refusal(EffectiveSetting cause, String why) {
+    String message = "the node does not create a new cluster: " + why;
+    return ConfigException.of(List.of(ConfigProblem.of(cause.origin(), cause.key(), message)));
   }
 }

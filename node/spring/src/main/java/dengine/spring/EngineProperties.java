@@ -155,7 +155,9 @@ final class EngineProperties {
     try {
       node = starter.get();
     } catch (ConfigException unsupported) {
-      throw settings.explain(unsupported);
+      throw unsupported.details().get(0).source().isPresent()
+          ? settings.explain(unsupported)
+          : new NodeStartException(unsupported); // about the JVM, for example
     } catch (StorageException.Inconsistent
         | StorageException.Corrupt
         | EngineStoppedException notAProperty) {

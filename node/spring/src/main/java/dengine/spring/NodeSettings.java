@@ -52,6 +52,8 @@ final class NodeSettings {
   /// A regular expression for a value in a message: a quoted string, a number or a flag.
   private static final String SHOWN_VALUE = "(\"([^\"\\\\]|\\\\.)*+\"|[\\w.]+)";
 
+  private static final String POD = "KUBERNETES_SERVICE_HOST";
+
   /// The prefixes of the settings that a temporary node ignores, because they involve other
   /// members, ports or files.
   private static final List<String> NOT_TEMPORARY =
@@ -101,6 +103,9 @@ final class NodeSettings {
     }
     this.variables = outside.settings(named == null);
     variables.put("HOSTNAME", environment.getProperty("HOSTNAME", ""));
+    if (!embedded.temporary() && environment.containsProperty(POD)) {
+      variables.put(POD, "");
+    }
     this.forReplica = forReplica;
     SettingProperties.read(environment)
         .forEach(

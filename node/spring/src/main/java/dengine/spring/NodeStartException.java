@@ -5,8 +5,8 @@ import java.io.UncheckedIOException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/// The embedded node cannot start because of its data or the application's code. No property is the
-/// cause, so the report names none.
+/// The embedded node cannot start because of its data, its JVM or the application's code. No
+/// property is the cause, so the report names none.
 final class NodeStartException extends IllegalStateException {
 
   private static final long serialVersionUID = 1L;

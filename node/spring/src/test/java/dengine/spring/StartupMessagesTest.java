@@ -92,6 +92,28 @@ class StartupMessagesTest {
   }
 
   @Test
+  void aPodWithoutPeersNeedsInitUnlessItsNodeIsTemporary() throws IOException {
+    ApplicationContextRunner pod = application("KUBERNETES_SERVICE_HOST=127.0.0.1");
+
+    assertThat(report(pod).getDescription())
+        .contains("on Kubernetes", "dengine init --dir " + data);
+
+    pod.withPropertyValues("dengine.embedded.temporary=true")
+        .run(context -> assertThat(context).hasNotFailed());
+    DirectoryMarker.NEW_CLUSTER.addTo(data);
+    pod.run(context -> assertThat(context).hasNotFailed());
+  }
+
+  @Test
+  void aPartOfAMemberPatternIsBlamedOnItsProperty() {
+    FailureAnalysis report = report(application("dengine.embedded.cluster.initial-size=3"));
+
+    assertThat(report.getDescription())
+        .startsWith("dengine.embedded.cluster.initial-size = ")
+        .contains("cluster.member_pattern");
+  }
+
+  @Test
   void anHttpPortInUseSuggestsThatTheInstanceIsAlreadyRunning() throws IOException {
     try (ServerSocket used = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
       FailureAnalysis report =
