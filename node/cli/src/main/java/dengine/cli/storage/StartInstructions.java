@@ -76,7 +76,9 @@ final class StartInstructions {
       ServerConfig configured = load(file, nodeId);
       HostPort member = address.isEmpty() ? addressIn(configured) : HostPort.parse(address);
       otherNode =
-          replaces(configured, member) || isConfiguredAddress(file, nodeId, member)
+          address.isEmpty()
+                  || replaces(configured, member)
+                  || isConfiguredAddress(file, nodeId, member)
               ? null
               : configured;
       if (file.isPresent()) {

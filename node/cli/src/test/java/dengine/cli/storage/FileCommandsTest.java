@@ -291,6 +291,20 @@ final class FileCommandsTest {
     assertThat(tempDir.resolve("new")).doesNotExist();
   }
 
+  @Test
+  void aRestoreWithoutAnAddressFollowsTheConfigurationAndIsNoDrill() throws IOException {
+    String settings =
+        "cluster.node_id = 2\ncluster.initial_cluster = '1=127.0.0.1:1,2=127.0.0.1:2'\n"
+            + "backup.directory = '%s'".formatted(tempDir.resolve("backups"));
+    Path file = Files.writeString(tempDir.resolve("node.toml"), settings);
+    String target = "--dir=" + tempDir.resolve("new");
+
+    assertThat(shell.run("snapshot", "restore", backup + "", target, "--config=" + file)).isZero();
+
+    assertThat(shell.out).contains("--node-id 2").doesNotContain("--initial-cluster", "--set");
+    assertThat(shell.err).doesNotContain("warning");
+  }
+
   private int restore(Path directory, String... options) {
     var command =
         Stream.of(
