@@ -42,7 +42,7 @@ public enum Rejection {
   OLD_RELEASE(
       "old-release",
       "its release is too old to run in one cluster with this one. Stop it, and start it with"
-          + " release 0.7.0 or later");
+          + " the same release as the other members");
 
   private final String code;
   private final String explanation;
