@@ -6,6 +6,7 @@ import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
 import dengine.cli.output.Json;
+import dengine.cli.output.Listing;
 import dengine.cli.output.OutputOption;
 import dengine.cli.output.Table;
 import dengine.engine.spi.SnapshotStore;
@@ -21,6 +22,7 @@ import dengine.storage.log.CutTail;
 import dengine.storage.snapshot.DamagedSnapshot;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -43,7 +45,7 @@ public final class LogCommand {
   /// How many entries are shown without `--entries`.
   private static final int NEWEST = 10;
 
-  private static final int MAX_ENTRIES = 100;
+  private static final int TERMINAL_ENTRIES = 100;
 
   /// Where a server keeps its RocksDB state, within the data directory.
   private static final String STATE_DIRECTORY = "state";
@@ -68,20 +70,18 @@ public final class LogCommand {
         names = "--limit",
         paramLabel = "N",
         description =
-            "Number of entries, 1 or more. Default: 100, or the newest 10 without --entries.")
-    @Nullable Integer limit;
+            "Number of entries. Default: the newest 10. With --entries: all, or 100 on a terminal.")
+    @Nullable Long limit;
 
     @Override
     public Integer call() {
-      if (limit != null && limit < 1) {
-        throw new CommandException(ExitCode.USAGE, "--limit " + limit + ": permitted: 1 or more");
-      }
+      long most = Listing.limit(context, limit, TERMINAL_ENTRIES);
       PathCheck.directory(directory, "data directory");
       try (OfflineDirectory opened = OfflineDirectory.open(Disk.system(), directory)) {
         if (from == null) {
           overview(opened);
         } else {
-          entries(opened, from);
+          entries(opened, from, most);
         }
         warn(opened.inspect(), context);
       }
@@ -96,7 +96,9 @@ public final class LogCommand {
           output.print(context, facts);
           if (!newest.isEmpty()) {
             context.out().println();
-            context.out().print(table(newest));
+            Listing<Entry> listing = listing(newest);
+            listing.add(newest);
+            listing.finish();
           }
         }
         case JSON -> {
@@ -110,7 +112,7 @@ public final class LogCommand {
     private List<Entry> newest(OfflineDirectory opened) {
       RecoveredLog log = opened.inspect().recovered().log();
       long last = log.lastIndex();
-      int most = limit == null ? NEWEST : limit;
+      long most = limit == null ? NEWEST : limit;
       long first = Math.max(log.base().index() + 1, last - most + 1);
       if (first > last) {
         return List.of();
@@ -121,7 +123,7 @@ public final class LogCommand {
       return read.getLast().index() == last ? read : opened.read(last, last, MAX_BYTES);
     }
 
-    private void entries(OfflineDirectory opened, long from) {
+    private void entries(OfflineDirectory opened, long from, long most) {
       RecoveredLog log = opened.inspect().recovered().log();
       if (from <= log.base().index() || from > log.lastIndex()) {
         throw new CommandException(
@@ -133,26 +135,32 @@ public final class LogCommand {
                 + " to "
                 + log.lastIndex());
       }
-      int most = limit == null ? MAX_ENTRIES : limit;
-      long upTo = Math.min(log.lastIndex(), from + most - 1);
+      long upTo = from + Math.min(log.lastIndex() - from, most - 1);
       List<Entry> entries = opened.read(from, upTo, MAX_BYTES);
-      switch (output.format) {
-        case TABLE -> context.out().print(table(entries));
-        case JSON -> context.out().println(Json.of(entries.stream().map(Inspect::json).toList()));
-        case VALUE -> entries.forEach(e -> context.out().println(e.index()));
+      Listing<Entry> listing = listing(entries);
+      listing.add(entries);
+      while (from + listing.size() <= upTo) {
+        listing.add(opened.read(from + listing.size(), upTo, MAX_BYTES));
+      }
+      listing.finish();
+      if (upTo < log.lastIndex()) {
+        context.report("there are more entries; continue with --entries " + (upTo + 1));
       }
     }
 
-    private static Table table(List<Entry> entries) {
-      if (entries.stream().anyMatch(entry -> !command(entry).isEmpty())) {
-        Table named = new Table("INDEX", "TERM", "KIND", "BYTES", "TIME", "COMMAND");
-        entries.forEach(
-            e -> named.row(e.index(), e.term(), kind(e), e.payload().length, e.time(), command(e)));
-        return named;
-      }
-      Table table = new Table("INDEX", "TERM", "KIND", "BYTES", "TIME");
-      entries.forEach(e -> table.row(e.index(), e.term(), kind(e), e.payload().length, e.time()));
-      return table;
+    /// The table names commands only if the first entries have an application's.
+    private Listing<Entry> listing(List<Entry> first) {
+      int columns = first.stream().anyMatch(entry -> !command(entry).isEmpty()) ? 6 : 5;
+      String[] header = {"INDEX", "TERM", "KIND", "BYTES", "TIME", "COMMAND"};
+      var layout =
+          new Listing.Layout<Entry>(
+              new Table(Arrays.copyOf(header, columns)),
+              e ->
+                  List.of(e.index(), e.term(), kind(e), e.payload().length, e.time(), command(e))
+                      .subList(0, columns),
+              Inspect::json,
+              e -> Listing.line(Long.toString(e.index())));
+      return new Listing<>(context, output.format, layout);
     }
 
     /// The name of an application's command in JSON; empty for any other entry.

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -169,6 +170,19 @@ final class LongScanTest {
     shell.input = "then\nget /k/ --prefix\n".getBytes(StandardCharsets.UTF_8);
     assertThat(shell.run("txn", "-ovalue", "-t1m")).isEqualTo(74);
     assertThat(shell.err).contains("ran its success part", "dengine scan");
+  }
+
+  @Test
+  void theEntriesOfALogAreListedToItsEnd() {
+    serve(true, KEYS.subList(0, 20), "v".repeat(1 << 20));
+    long last = KEYS.stream().limit(110).mapToLong(key -> client.put(key, "")).max().orElseThrow();
+    server.close();
+
+    assertThat(shell.run("log", "inspect", directory.toString(), "--entries=1", "-ovalue"))
+        .isZero();
+
+    assertThat(shell.out.lines().map(Long::valueOf))
+        .startsWith(LongStream.rangeClosed(1, last).boxed().toArray(Long[]::new));
   }
 
   private long scanLength(String option) {
