@@ -6,6 +6,8 @@ import dengine.proto.v1.ExportedRows;
 import dengine.proto.v1.RowPage;
 import dengine.proto.v1.StoredType;
 import dengine.service.Page;
+import dengine.tables.tools.IndexLookup;
+import dengine.tables.tools.IndexTools;
 import dengine.tables.tools.TableBrowser;
 import dengine.tables.untyped.StoredTable;
 import java.util.ArrayDeque;
@@ -25,6 +27,7 @@ final class ExportPages {
   private final TableBrowser browser;
   private final Deque<TableBrowser.Listed> remaining = new ArrayDeque<>();
   private @Nullable ExportedRows first;
+  private @Nullable IndexLookup lookup;
   private byte[] from = START;
 
   /// @throws InvalidRequestException if a named table cannot be read
@@ -55,7 +58,23 @@ final class ExportPages {
     if (request.getWithTypes() && format != null) {
       header.addAllTypes(types(format));
     }
-    this.first = header.build();
+    if (request.hasPart()) {
+      if (wanted.size() != 1) {
+        throw new InvalidRequestException("the export of a part needs exactly one table");
+      }
+      select(remaining.getFirst(), request.getPart());
+    }
+    this.first = header.setIsPart(request.hasPart()).build();
+  }
+
+  private void select(TableBrowser.Listed table, ExportRowsRequest.Part part) {
+    if (part.hasIndex()) {
+      var indexes = IndexTools.list(browser, null);
+      lookup = new IndexLookup(browser, table, indexes, part.getIndex(), part.getValuesList());
+      from = part.getFrom().toByteArray();
+    } else {
+      from = browser.position(table, part.getFromKey());
+    }
   }
 
   /// Empty after the last message.
@@ -66,7 +85,8 @@ final class ExportPages {
     if (header != null || table == null) {
       return Optional.ofNullable(header);
     }
-    var page = browser.rows(table, new Page.Request(from, Page.MAX_ITEMS), false);
+    var wanted = new Page.Request(from, Page.MAX_ITEMS);
+    var page = lookup == null ? browser.rows(table, wanted, false) : lookup.rows(wanted);
     from = Objects.requireNonNullElse(page.next(), START);
     if (page.next() == null) {
       remaining.remove();

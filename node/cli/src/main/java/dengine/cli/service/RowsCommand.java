@@ -82,7 +82,7 @@ final class RowsCommand extends ToolCommand {
     ToolPages<RowPage.Row> pages = index == null ? byKey(tools) : byIndex(tools, index);
     var rows = new Listing<>(context, output.format, layout());
     Optional<ByteString> next = Optional.empty();
-    if (maxRows == Long.MAX_VALUE && index == null && from == null) {
+    if (maxRows == Long.MAX_VALUE) {
       readAtOneRevision(tools, pages, rows);
     } else {
       next = pages.forEach(maxRows, rows::add);
@@ -111,8 +111,24 @@ final class RowsCommand extends ToolCommand {
       return;
     }
     var request = ExportRowsRequest.newBuilder().setService(service).addTables(table);
+    if (index != null) {
+      request.getPartBuilder().setIndex(index).addAllValues(keys).setFrom(parseCursor());
+    } else if (from != null) {
+      request.getPartBuilder().setFromKey(from);
+    }
     tools.stream(
-        ServiceToolsGrpc.getExportRowsMethod(), request.build(), it -> rows.add(it.getRowsList()));
+        ServiceToolsGrpc.getExportRowsMethod(),
+        request.build(),
+        message -> {
+          boolean isHeader = message.getTable().isEmpty();
+          if (isHeader && message.getIsPart() != request.hasPart()) {
+            throw new CommandException(
+                ExitCode.REJECTED,
+                "the node runs an earlier release, which cannot list so many rows at one revision;"
+                    + " upgrade it, or pass a high --limit to read them in pages");
+          }
+          rows.add(message.getRowsList());
+        });
   }
 
   private ToolPages<RowPage.Row> byKey(ServiceToolCalls tools) {

@@ -18,6 +18,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Lists of a service that have several pages.
 @Tag("medium")
@@ -97,10 +99,11 @@ final class LongListsTest {
     }
   }
 
-  @Test
-  void allRowsOfATableAreFromOneRevision() {
-    assertThat(keysWhileARowMoves("rows stock items"))
-        .isEqualTo(LongStream.range(0, ITEMS).boxed().toList());
+  @ParameterizedTest
+  @CsvSource({"'', 0", "--from=5, 5", "--index=rank, 0"})
+  void allRowsAreFromOneRevision(String option, long first) {
+    assertThat(keysWhileARowMoves(("rows stock items " + option).strip()))
+        .isEqualTo(LongStream.range(first, ITEMS).boxed().toList());
   }
 
   /// Moves the last row before the first one, once the command has begun to print.

@@ -128,7 +128,7 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       case ChangeUsersRequest change -> text(withoutPassword(change));
       case ChangeMembersRequest change -> text(change);
       case TransferLeadershipRequest transfer -> text(transfer);
-      case ExportRowsRequest export -> text(export);
+      case ExportRowsRequest export -> text(export.toBuilder().clearPart());
       case DrainRequest drain -> text(drain);
       case InterveneRequest intervention -> text(intervention);
       case PauseRequest pause -> text(pause);
