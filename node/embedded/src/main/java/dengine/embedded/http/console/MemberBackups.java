@@ -23,7 +23,6 @@ final class MemberBackups {
     takesBackups.keySet().retainAll(reports.stream().map(it -> it.member().id()).toList());
     JsonArray rows = new JsonArray();
     List<String> warnings = new ArrayList<>();
-    List<Integer> neverSeen = new ArrayList<>();
     for (Report report : reports) {
       int id = report.member().id();
       if (report instanceof Responded responded) {
@@ -36,14 +35,10 @@ final class MemberBackups {
         problem.ifPresent(it -> warnings.add("on node " + id + ", " + it));
       } else if (!takesBackups.containsKey(id)) {
         rows.add(row(id, "unknown", "it does not respond, and may be one that takes backups"));
-        neverSeen.add(id);
       } else if (takesBackups.get(id)) {
         rows.add(row(id, "unknown", "it took backups until it stopped responding"));
         warnings.add("node " + id + " takes backups, but does not respond");
       }
-    }
-    if (!takesBackups.containsValue(true)) {
-      BackupSummary.unconfirmed(neverSeen).ifPresent(warnings::add);
     }
     json.add("backups", rows);
     json.add("backupWarnings", Wire.strings(warnings.stream()));

@@ -37,11 +37,10 @@ final class MemberBackupsTest {
   }
 
   @Test
-  void aNodeThatHasNeverRespondedIsReportedUnlessAnotherOneTakesBackups() {
+  void aNodeThatHasNeverRespondedIsNoBackupProblem() {
     assertThat(warnings(silent(1), scheduled(2))).isEmpty();
 
-    assertThat(warnings(silent(1), unscheduled(2), silent(3)))
-        .containsExactly("nodes 1, 3 do not respond, and no other member takes scheduled backups");
+    assertThat(warnings(silent(1), unscheduled(2), silent(3))).isEmpty();
   }
 
   private List<String> warnings(Report... reports) {
