@@ -10,10 +10,9 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
-/// The instances of a service, derived from its keys. Only a change of the instances copies
-/// their list, and a renewal does not. Not thread-safe.
+/// The instances of a service, derived from its keys. An update copies their list once if it
+/// changes any of them, and not at all for renewals. Not thread-safe.
 final class InstanceList implements PrefixCache.Summary<List<ServiceInstance>> {
 
   private static final Comparator<ServiceInstance> BY_NAME =
@@ -24,10 +23,8 @@ final class InstanceList implements PrefixCache.Summary<List<ServiceInstance>> {
   /// The registrations of each instance, oldest first.
   private final Map<String, NavigableSet<KeyValue>> registrations = new HashMap<>();
 
-  private final List<ServiceInstance> instances = new ArrayList<>();
-
-  /// An immutable copy of the instances; null after a change.
-  private @Nullable List<ServiceInstance> published;
+  /// Sorted by name. It is replaced instead of changed, because listeners may keep it.
+  private List<ServiceInstance> instances = List.of();
 
   InstanceList(String prefix) {
     this.prefix = prefix;
@@ -42,11 +39,8 @@ final class InstanceList implements PrefixCache.Summary<List<ServiceInstance>> {
     for (KeyValue key : difference.added()) {
       registrations(key, touched).add(key);
     }
-    touched.forEach(this::refresh);
-    if (published == null) {
-      published = List.copyOf(instances);
-    }
-    return published;
+    merge(touched);
+    return instances;
   }
 
   /// The registrations of a key's instance, which is noted in `touched`.
@@ -61,17 +55,30 @@ final class InstanceList implements PrefixCache.Summary<List<ServiceInstance>> {
     return keys;
   }
 
-  private void refresh(String name, NavigableSet<KeyValue> keys) {
-    ServiceInstance latest = new ServiceInstance(name, keys.isEmpty() ? "" : keys.last().text());
-    int index = Collections.binarySearch(instances, latest, BY_NAME);
-    if (keys.isEmpty()) {
-      registrations.remove(name);
-      instances.remove(index);
-    } else if (index < 0) {
-      instances.add(-index - 1, latest);
-    } else if (instances.set(index, latest).equals(latest)) {
-      return;
+  /// @param touched in ascending order of names
+  private void merge(Map<String, NavigableSet<KeyValue>> touched) {
+    ArrayList<ServiceInstance> merged = new ArrayList<>();
+    int copied = 0;
+    for (var each : touched.entrySet()) {
+      NavigableSet<KeyValue> keys = each.getValue();
+      var latest = new ServiceInstance(each.getKey(), keys.isEmpty() ? "" : keys.last().text());
+      int index = Collections.binarySearch(instances, latest, BY_NAME);
+      if (index >= 0 && !keys.isEmpty() && instances.get(index).equals(latest)) {
+        continue;
+      }
+      int position = index < 0 ? -index - 1 : index;
+      merged.ensureCapacity(instances.size() + touched.size());
+      merged.addAll(instances.subList(copied, position));
+      copied = index < 0 ? position : position + 1;
+      if (keys.isEmpty()) {
+        registrations.remove(each.getKey());
+      } else {
+        merged.add(latest);
+      }
     }
-    published = null;
+    if (copied > 0 || !merged.isEmpty()) {
+      merged.addAll(instances.subList(copied, instances.size()));
+      instances = Collections.unmodifiableList(merged);
+    }
   }
 }

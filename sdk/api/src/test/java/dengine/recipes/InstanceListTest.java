@@ -29,15 +29,21 @@ final class InstanceListTest {
     List<ServiceInstance> before = list.update(new Difference(List.of(), List.of()));
     for (int revision = 1; revision < 3000; revision++) {
       List<ServiceInstance> copy = List.copyOf(before);
-      String path = random.nextInt(20) + List.of("", "/a", "/b").get(random.nextInt(3));
-      KeyValue old = keys.remove(path);
-      List<KeyValue> added = new ArrayList<>();
-      if (random.nextBoolean()) {
-        added.add(key(path, "" + random.nextInt(2), old == null ? revision : old.createRevision()));
-        keys.put(path, added.get(0));
+      Difference difference = new Difference(new ArrayList<>(), new ArrayList<>());
+      for (int number : random.ints(0, 60).distinct().limit(1 + random.nextInt(5)).toArray()) {
+        String path = number / 3 + List.of("", "/a", "/b").get(number % 3);
+        KeyValue old = keys.remove(path);
+        if (old != null) {
+          difference.removed().add(old);
+        }
+        if (random.nextBoolean()) {
+          long created = old == null ? 60L * revision + number : old.createRevision();
+          keys.put(path, key(path, "" + random.nextInt(2), created));
+          difference.added().add(keys.get(path));
+        }
       }
 
-      var now = list.update(new Difference(old == null ? List.of() : List.of(old), added));
+      var now = list.update(difference);
 
       Map<String, ServiceInstance> expected = new TreeMap<>();
       keys.values().stream()
