@@ -199,12 +199,13 @@ record WaitingLine(Client client, String prefix, Duration ttl, int places) {
     }
   }
 
-  /// Watches of the prefix send every write to every waiter. With a watch for each key, a release
-  /// makes `places` waiters start `places` watches each, which is cheaper if the line is long.
+  /// Watches of the prefix send every write, including each renewal, to every waiter. With a watch
+  /// for each key, a release makes up to `places` waiters start `places` watches each, which is
+  /// cheaper once the line is that long.
   private List<CompletableFuture<Watch>> watch(Ahead ahead) {
     AsyncClient requests = RecipeScope.requests(client);
     WatchOptions after = WatchOptions.DEFAULT.from(ahead.revision + 1);
-    return Math.pow(places, 3) <= ahead.length
+    return (long) places * places <= ahead.length
         ? ahead.keys.stream().map(key -> requests.watch(key, after)).toList()
         : List.of(requests.watchPrefix(Bytes.of(prefix), after));
   }

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Locks, semaphores and elections under a stepped clock, with partitions, pauses, interrupts and
@@ -105,23 +106,24 @@ final class RecipeSimulationTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void aHandoverCostsNoMoreInALongLineThanInAShortOne(Recipe recipe) {
-    assertThat(sentPerHandover(recipe, 200)).isLessThan(1.5 * sentPerHandover(recipe, 20));
+  @CsvSource({"1, 20, 200", "3, 20, 200", "10, 100, 300"})
+  void aHandoverCostsNoMoreInALongLineThanInAShortOne(int permits, int few, int many) {
+    assertThat(sentPerHandover(permits, many)).isLessThan(1.5 * sentPerHandover(permits, few));
   }
 
-  private static double sentPerHandover(Recipe recipe, int waiters) {
+  /// Locks and elections wait in the same way as a semaphore with one permit.
+  private static double sentPerHandover(int permits, int waiters) {
     SteppedClock clock = new SteppedClock();
     var process = new SimulatedProcess(clock, 0, 1);
     SimulatedStore store = new SimulatedStore(clock, new Random(1));
     store.hasFastNetwork = true;
     List<Holding> served = new ArrayList<>();
     for (int i = 0; i < waiters; i++) {
-      Client client = store.connect(process);
+      var semaphore = DistributedSemaphore.of(store.connect(process), "r", permits);
       var unused =
           clock.start(
               () -> {
-                try (Holding held = recipe.acquire(client, FOREVER).orElseThrow()) {
+                try (Holding held = semaphore.acquire()) {
                   served.add(held);
                   process.awaitUninterruptibly(new CompletableFuture<>(), 5 * MILLISECOND);
                 }
@@ -129,7 +131,7 @@ final class RecipeSimulationTest {
     }
 
     // This is less than the TTL, after which a waiter that has missed its turn would look again.
-    clock.runUntil(TTL.toNanos() - MILLISECOND);
+    clock.runUntil(9 * SECOND);
 
     assertThat(served).hasSize(waiters);
     return (double) store.sent / waiters;
@@ -185,7 +187,7 @@ final class RecipeSimulationTest {
 
     void execute() {
       List<SteppedClock.Actor> actors = new ArrayList<>();
-      // A semaphore's waiters use other watches in a line of 8 or more.
+      // A semaphore's waiters use other watches in a line of 4 or more.
       int processes = recipe == Recipe.SEMAPHORE && seed % 2 == 0 ? 10 : 4;
       for (int i = 0; i < processes; i++) {
         long origin = Long.MAX_VALUE - random.nextLong(FAULTS_END);

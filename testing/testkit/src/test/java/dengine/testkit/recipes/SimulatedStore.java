@@ -47,7 +47,7 @@ final class SimulatedStore {
   /// Whether messages take less than a millisecond.
   boolean hasFastNetwork;
 
-  /// The number of entries and events that the store has sent for queries and watches.
+  /// The number of entries that queries have returned, plus the messages of all watches.
   long sent;
 
   SimulatedStore(SteppedClock clock, Random random) {
@@ -180,6 +180,7 @@ final class SimulatedStore {
     long created = get(key).map(KeyValue::createRevision).orElse(revision);
     KeyValue written = new KeyValue(key, value, created, revision, 1);
     keys.put(key, written);
+    sent += watchers.stream().filter(watcher -> key.startsWith(watcher.prefix)).count();
     clock.at(
         clock.now() + ttl.toNanos(),
         () -> get(key).filter(written::equals).ifPresent(expired -> delete(key)));
@@ -196,7 +197,7 @@ final class SimulatedStore {
     return revision;
   }
 
-  /// Reports deletions only. A partition silences it permanently.
+  /// Reports deletions only; other writes are merely counted. A partition silences it permanently.
   private final class Watcher implements BufferedWatch.Source {
 
     private final SimulatedProcess process;
@@ -213,6 +214,7 @@ final class SimulatedStore {
     }
 
     BufferedWatch start() {
+      sent++;
       watchers.add(this);
       deletions.forEach(this::deliver);
       return watch;
