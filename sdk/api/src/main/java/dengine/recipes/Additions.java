@@ -10,7 +10,6 @@ import dengine.api.Swap;
 import dengine.api.lock.BargingLock;
 import dengine.api.scope.HandlerScope;
 import dengine.api.scope.RecipeScope;
-import dengine.api.scope.Scheduler;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -19,26 +18,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /// The additions to one counter that wait on one client. They are applied in rounds: each reads the
 /// counter, and adds all of them in arrival order with one compare-and-swap. A round that loses to
-/// another client is followed by a random pause, because otherwise all but one of the clients'
-/// writes would fail.
+/// another client is repeated immediately, because a pause would let the winner keep winning.
 ///
 /// Any waiting caller starts the next round, which then runs without it, so an interrupt affects
 /// only that caller. Thread-safe.
 final class Additions {
-
-  /// The longest pause, as a multiple of the round's duration, grows by this factor per conflict.
-  private static final int BACKOFF_FACTOR = 8;
-
-  /// After so many conflicts in a row, the pauses shrink again. Otherwise those who have waited
-  /// longest would try least often.
-  private static final int GROWING_PAUSES = 3;
-
-  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// Guards [#OPEN] and the state of all instances. It is never held during a request.
   private static final BargingLock LOCK = new BargingLock();
@@ -67,7 +54,6 @@ final class Additions {
   }
 
   private final Target target;
-  private final Scheduler scheduler;
 
   /// Those whose callers have not returned.
   private final Set<Addition> waiting = new LinkedHashSet<>();
@@ -75,13 +61,8 @@ final class Additions {
   /// Completes when the latest round has ended.
   private CompletableFuture<Void> round = CompletableFuture.completedFuture(null);
 
-  private long nextRoundAt;
-  private int conflicts;
-
   private Additions(Target target) {
     this.target = target;
-    this.scheduler = target.scope.scheduler();
-    this.nextRoundAt = scheduler.nanoTime();
   }
 
   /// See [DistributedCounter#add].
@@ -130,14 +111,12 @@ final class Additions {
     }
   }
 
-  /// Starts a round if one is due, and waits for the end of the current round or pause.
+  /// Starts a round unless one is in flight, and waits for its end.
   private void advance(Addition own, TimeLimit limit) {
     CompletableFuture<Void> latest;
-    long pause;
     List<Addition> batch = List.of();
     try (var held = LOCK.hold()) {
-      pause = nextRoundAt - scheduler.nanoTime();
-      if (round.isDone() && pause <= 0 && !own.result.isDone()) {
+      if (round.isDone() && !own.result.isDone()) {
         round = new CompletableFuture<>();
         batch = waiting.stream().filter(each -> !each.result.isDone()).toList();
       }
@@ -146,23 +125,23 @@ final class Additions {
     if (!batch.isEmpty()) {
       run(batch, latest);
     }
-    if (latest.isDone()) {
-      limit.waitFor(own.result, pause);
-    } else if (!own.result.isDone()) {
+    if (!own.result.isDone()) {
       limit.join(latest);
     }
   }
 
   /// The batch is chosen before the read, so no addition is judged by a value older than its call.
   private void run(List<Addition> batch, CompletableFuture<Void> end) {
-    long begin = scheduler.nanoTime();
     KeepAlive.call(
         () -> target.client.get(target.key).thenCompose(current -> swap(batch, current)),
         (succeeded, failure) -> {
           if (failure != null) {
             batch.forEach(each -> each.result.completeExceptionally(failure));
+          } else if (!succeeded) {
+            try (var held = LOCK.hold()) {
+              batch.forEach(each -> each.isSent = false);
+            }
           }
-          planNextRound(failure == null && !succeeded ? batch : null, begin);
           end.complete(null);
         });
   }
@@ -199,20 +178,5 @@ final class Additions {
           }
           return succeeded;
         });
-  }
-
-  /// @param lost the batch of a round that has lost to another writer; null after any other round
-  private void planNextRound(@Nullable List<Addition> lost, long begin) {
-    try (var held = LOCK.hold()) {
-      conflicts = lost == null ? 0 : conflicts + 1;
-      if (lost != null) {
-        lost.forEach(each -> each.isSent = false);
-        long now = scheduler.nanoTime();
-        long backoff = (long) Math.pow(BACKOFF_FACTOR, Math.min(conflicts, GROWING_PAUSES));
-        long longest = Math.min((now - begin) * backoff, MAX_PAUSE_NANOS);
-        int divisor = 1 + Math.max(0, conflicts - GROWING_PAUSES);
-        nextRoundAt = now + scheduler.random(longest / divisor + 1);
-      }
-    }
   }
 }

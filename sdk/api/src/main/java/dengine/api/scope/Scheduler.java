@@ -2,18 +2,12 @@ package dengine.api.scope;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.ThreadLocalRandom;
 
 /// Provides the clock and the threads for one client's recipes. A simulation replaces them.
 public interface Scheduler {
 
   /// Nanoseconds since an arbitrary point.
   long nanoTime();
-
-  /// A random number from 0 to `bound` - 1.
-  default long random(long bound) {
-    return ThreadLocalRandom.current().nextLong(bound);
-  }
 
   /// Runs a short task after a delay, unless the result is cancelled or this is closed.
   Future<?> schedule(Runnable task, long delayNanos);

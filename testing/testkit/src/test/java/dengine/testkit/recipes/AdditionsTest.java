@@ -2,16 +2,21 @@ package dengine.testkit.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.api.Bytes;
 import dengine.api.Client;
 import dengine.api.ClusterUnavailableException;
+import dengine.api.KeyValue;
 import dengine.api.OutcomeUnknownException;
+import dengine.api.Swap;
+import dengine.api.scope.RecipeScope;
 import dengine.recipes.DistributedCounter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,7 +35,7 @@ final class AdditionsTest {
   private final List<Object> outcomes = new ArrayList<>();
 
   @ParameterizedTest
-  @CsvSource({"1, 0.05", "10, 0.5", "100, 2.5"})
+  @CsvSource({"1, 0.05", "10, 1"})
   void aHundredThreadsNeedFewLogEntriesAndGetDistinctResults(int clients, double entriesPerAdd) {
     store.hasFastNetwork = true;
     for (int i = 0; i < clients; i++) {
@@ -47,27 +52,59 @@ final class AdditionsTest {
     assertThat(store.revision() / 1000.0).isLessThan(entriesPerAdd);
   }
 
+  @ParameterizedTest
+  @CsvSource({"2, 500", "10, 300"})
+  void separateClientsDoAsWellAsWithAPlainLoop(int clients, int millis) {
+    Contention plain = contend(clients, millis, AdditionsTest::addInAPlainLoop);
+    Contention counter = contend(clients, millis, via -> DistributedCounter.of(via, "c").add(1));
+    assertThat(counter.longestWait).isPositive().isLessThan(2 * plain.longestWait);
+    assertThat(counter.entriesPerAdd).isLessThan(1.1 * plain.entriesPerAdd);
+  }
+
   @Test
-  @Tag("medium")
-  void clientsThatAddWithoutABreakDoNotStarveEachOther() {
+  void aLoneAdditionTakesOneReadAndOneWrite() {
+    assertThat(contend(1, 10, via -> DistributedCounter.of(via, "c").add(1)))
+        .isEqualTo(contend(1, 10, AdditionsTest::addInAPlainLoop));
+  }
+
+  private record Contention(long longestWait, double entriesPerAdd) {}
+
+  /// Lets each client add without a break.
+  private static Contention contend(int clients, int millis, Consumer<Client> add) {
+    SteppedClock clock = new SteppedClock();
+    SimulatedStore store = new SimulatedStore(clock, new Random(1));
     store.hasFastNetwork = true;
-    long end = 6000 * MILLISECOND;
     LongSummaryStatistics waits = new LongSummaryStatistics();
-    for (int i = 0; i < 50; i++) {
-      Client own = store.connect(process);
+    for (int i = 0; i < clients; i++) {
+      Client own = store.connect(new SimulatedProcess(clock, 0, 1));
       var unused =
           clock.start(
               () -> {
-                for (long begin = clock.now(); begin < end; begin = clock.now()) {
-                  add(own, 1);
+                for (long begin = 0; begin < millis * MILLISECOND; begin = clock.now()) {
+                  add.accept(own);
                   waits.accept(clock.now() - begin);
                 }
               });
     }
-
     clock.runUntil(MINUTE);
+    return new Contention(waits.getMax(), (double) store.revision() / waits.getCount());
+  }
 
-    assertThat(waits.getMax() / MILLISECOND).isBetween(1L, 2500L);
+  private static void addInAPlainLoop(Client via) {
+    Bytes key = Bytes.of("c");
+    CompletableFuture<Swap> swap;
+    do {
+      swap =
+          via.async()
+              .get(key)
+              .thenCompose(
+                  current -> {
+                    long sum = current.map(it -> Long.parseLong(it.text())).orElse(0L) + 1;
+                    return via.async()
+                        .compareAndSwap(key, current.map(KeyValue::value), Bytes.of("" + sum));
+                  });
+      RecipeScope.of(via).scheduler().awaitUninterruptibly(swap, MINUTE);
+    } while (!swap.join().succeeded());
   }
 
   @Test

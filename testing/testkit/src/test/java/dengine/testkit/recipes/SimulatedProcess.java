@@ -2,7 +2,6 @@ package dengine.testkit.recipes;
 
 import dengine.api.scope.Scheduler;
 import java.util.Objects;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -15,7 +14,6 @@ final class SimulatedProcess implements Scheduler {
   private final SteppedClock clock;
   private final long origin;
   private final double rate;
-  private final Random random = new Random(1);
 
   long pausedUntil = -1;
   long requestsLostUntil;
@@ -47,11 +45,6 @@ final class SimulatedProcess implements Scheduler {
   @Override
   public long nanoTime() {
     return origin + (long) (clock.now() * rate);
-  }
-
-  @Override
-  public long random(long bound) {
-    return random.nextLong(bound);
   }
 
   @Override
