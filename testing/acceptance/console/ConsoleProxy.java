@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// A reverse proxy in front of one node's console, which can delay or fail requests, and sign them
-/// with a token as a single sign-on does. Thread-safe.
+/// A reverse proxy in front of one node's console, which can delay or fail requests, lose
+/// responses, and sign requests with a token as a single sign-on does. Thread-safe.
 final class ConsoleProxy implements AutoCloseable {
 
   /// Runs before a request is forwarded, and returns false to fail it.
@@ -33,19 +33,27 @@ final class ConsoleProxy implements AutoCloseable {
 
   volatile Fault fault = _ -> true;
 
+  /// Whether a write is forwarded, but gets the status 504 instead of its response.
+  volatile boolean losesResponses;
+
   /// For requests that have no credentials.
   volatile Optional<String> token = Optional.empty();
 
   /// The number of responses with the status 401.
   final AtomicInteger rejections = new AtomicInteger();
 
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final HttpClient http;
   private final HttpServer server;
   private final String node;
 
-  ConsoleProxy(String node) throws IOException {
+  ConsoleProxy(String address) throws IOException {
+    this("http://" + address, HttpClient.newBuilder());
+  }
+
+  /// @param node the URL of the node's HTTP port, without a path
+  ConsoleProxy(String node, HttpClient.Builder client) throws IOException {
     this.node = node;
+    http = client.version(HttpClient.Version.HTTP_1_1).build();
     server = HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
     server.createContext("/", this::handle);
@@ -54,6 +62,11 @@ final class ConsoleProxy implements AutoCloseable {
 
   String url() {
     return "http://127.0.0.1:" + server.getAddress().getPort() + "/";
+  }
+
+  /// The URL with the password of one of the [SampleCluster]'s users.
+  String url(String user) {
+    return url().replace("//", "//" + user + ":" + SampleCluster.PASSWORD + "@");
   }
 
   private void handle(HttpExchange exchange) throws IOException {
@@ -71,7 +84,7 @@ final class ConsoleProxy implements AutoCloseable {
   private void forward(HttpExchange exchange) throws IOException, InterruptedException {
     var body = HttpRequest.BodyPublishers.ofByteArray(exchange.getRequestBody().readAllBytes());
     var request =
-        HttpRequest.newBuilder(URI.create("http://" + node + exchange.getRequestURI()))
+        HttpRequest.newBuilder(URI.create(node + exchange.getRequestURI()))
             .method(exchange.getRequestMethod(), body);
     token.ifPresent(it -> request.setHeader("Authorization", "Bearer " + it));
     for (String name : HEADERS) {
@@ -79,6 +92,10 @@ final class ConsoleProxy implements AutoCloseable {
           .ifPresent(value -> request.setHeader(name, value));
     }
     var response = http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
+    if (losesResponses && exchange.getRequestMethod().equals("POST")) {
+      exchange.sendResponseHeaders(504, -1);
+      return;
+    }
     for (String name : HEADERS) {
       response
           .headers()

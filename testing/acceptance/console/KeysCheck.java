@@ -237,7 +237,11 @@ final class KeysCheck {
     }
     browser.sees("#banner", "Quota nearly full");
     cluster.followers.getFirst().close();
+    browser.sees("#banner", "node 2 is down");
+    browser.sees("#banner", "tolerates no further failure");
     cluster.leader.close();
+    browser.sees("#banner", "nodes 1, 2 are down");
+    browser.lacks("#banner", "tolerates");
     browser.sees("#banner", "No leader");
     browser.click("td a", "/app/");
     browser.sees("td", "rate");

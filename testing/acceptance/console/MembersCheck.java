@@ -27,6 +27,7 @@ record MembersCheck(Visit visit, Browser browser, StandaloneEngine second, Stand
       check.aDeletedBackupIsAWarning(backups);
       check.aKilledLeaderHasAnUnknownLag(first);
       check.aStoppedNodeThatTakesBackupsIsAWarning();
+      check.aConsoleThatNeverSawANodeSaysThatItIsDown();
     }
   }
 
@@ -95,14 +96,25 @@ record MembersCheck(Visit visit, Browser browser, StandaloneEngine second, Stand
   }
 
   private void aStoppedNodeThatTakesBackupsIsAWarning() throws Exception {
+    browser.sees("#banner", "node 1 is down");
     browser.sees("#banner", "node 1 takes backups, but does not respond");
     visit.seesCell("1", "Details", "until it stopped responding");
     browser.emulate(1100, 900, "light");
     visit.screenshot("member-down-whole");
     visit.capture("member-down");
+  }
 
-    open(third); // whose console has never seen that node
-    browser.sees("#banner", "node 1 does not respond, and no other member takes");
+  /// For this node, the cluster looks like one without backups.
+  private void aConsoleThatNeverSawANodeSaysThatItIsDown() throws Exception {
+    open(third);
     visit.seesCell("1", "Details", "may be one that takes backups");
+    for (String section : List.of("Keys", "Leases", "Locks", "Access")) {
+      browser.click("header a", section);
+      browser.sees("#banner", "node 1 is down");
+      browser.sees("#banner", "tolerates no further failure");
+      browser.lacks("#banner", "Backup");
+    }
+    browser.click("#banner a", "Show the members");
+    visit.seesCell("1", "Role", "cannot be reached");
   }
 }

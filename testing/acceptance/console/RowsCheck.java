@@ -8,7 +8,10 @@ import dengine.machine.Table;
 import dengine.machine.TableIndex;
 import dengine.tables.retries.RetryTables;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 
 /// Searches a service's rows, timers and failed events.
 record RowsCheck(
@@ -24,7 +27,9 @@ record RowsCheck(
 
   record Welcome(String email) {}
 
-  record Crm(Table<Long, Customer> customers) {}
+  record AddLogin(String name) implements Command<Void> {}
+
+  record Crm(Table<Long, Customer> customers, Table<String, AddLogin> logins) {}
 
   private static final long FIRST_ID = 4_000_000_000L;
 
@@ -38,6 +43,7 @@ record RowsCheck(
                 crm.customers.put(it.id, it.customer);
                 context.publish(new Welcome(it.customer.email));
               })
+          .action(AddLogin.class, (crm, it, _) -> crm.logins.put(it.name, it))
           .action(
               Plan.class,
               (_, it, context) -> {
@@ -70,8 +76,12 @@ record RowsCheck(
       check.aMissingRowIsReported();
       check.aMistypedKeyLeavesThePage();
       check.rowsAreFoundByAnIndex();
+      CountDownLatch release = check.letAllCallsHang();
+      check.similarKeysLookDifferent();
       check.aFailedTimerIsFoundAmongMany();
+      check.timersAreFoundByTheirId();
       check.retriesAndDeadLettersAreListed(engine.service(Retries.SERVICE));
+      check.hangingCallsAreAWarning(release);
     }
   }
 
@@ -149,6 +159,40 @@ record RowsCheck(
     browser.lacks("td", "Oslo");
   }
 
+  /// The other steps fill the time until the warning.
+  private CountDownLatch letAllCallsHang() {
+    CountDownLatch release = new CountDownLatch(1);
+    crm.consumeUnordered("sms", 2, (_, _) -> release.await());
+    register(2, "ada@example.com", "Oslo", 0);
+    register(3, "bob@example.com", "Oslo", 0);
+    return release;
+  }
+
+  private void hangingCallsAreAWarning(CountDownLatch release) throws Exception {
+    browser.sees("#banner", "sms has calls that have been running for over 10 s: 2");
+    browser.click("#banner a", "Show the service");
+    visit.seesCell("sms", "State", "^(stuck|failing).*running for over 10 s");
+    release.countDown();
+    visit.seesCell("sms", "State", "^ok");
+  }
+
+  private void similarKeysLookDifferent() throws Exception {
+    for (String name : List.of("ada", "ada\u200b", "\u202eada", "ada\udb40\udc41")) {
+      crm.submit(new AddLogin(name), Browser.TIMEOUT);
+    }
+    visit.go("/rows?service=crm&table=logins");
+    visit.seesFirstColumn(
+        Stream.of("ada", "ada\\u200b", "\\u202eada", "ada\\udb40\\udc41")
+            .map("\"%s\""::formatted)
+            .toList());
+    browser.sees("td.text", "{\"name\":\"\\u202eada\"}");
+    visit.screenshot("rows-similar");
+
+    find("\"ada\\u200b\"");
+    browser.sees("tr:first-child td.name", "ada\\u200b");
+    browser.lacks("main", "No row has");
+  }
+
   private void aFailedTimerIsFoundAmongMany() throws Exception {
     for (int i = 0; i < 42; i++) {
       crm.submit(new Plan("later-" + i + "-", 500, Duration.ofDays(1)), Browser.TIMEOUT);
@@ -162,6 +206,24 @@ record RowsCheck(
     browser.sees("h1", "Failed timers");
     browser.sees("td", "overdue-call-0");
     browser.lacks("a", "Next");
+    browser.sees("main code", "dengine service retry-timer crm ID");
+    visit.capture("failed-timers");
+  }
+
+  private void timersAreFoundByTheirId() throws Exception {
+    visit.go("/timers?service=crm");
+    browser.sees("td", "later-0-0");
+    browser.press("/");
+    browser.type("later-37-499");
+    browser.press("Enter");
+    browser.sees("tr:first-child td", "later-37-499");
+    browser.lacks("main", "No timer has");
+    browser.click("a", "Next");
+    browser.lacks("td", "later-37-499");
+    browser.sees("td", "later-37-");
+
+    visit.go("/timers?service=crm&id=later-37-500");
+    browser.sees("main", "No timer has the id later-37-500");
   }
 
   private void retriesAndDeadLettersAreListed(EmbeddedService<?, ?> retries) throws Exception {
@@ -179,21 +241,24 @@ record RowsCheck(
     visit.seesCell("mail", "State", "^failing");
 
     // A real one takes three days.
-    var key = new RetryTables.Key("crm", "mail", new UUID(1, 2).toString());
     var last = new RetryTables.Attempt(84, "java.io.IOException", null);
-    retries.submit(
-        new RetryTables.Add(key, 1, "{\"email\":\"gone@example.com\"}", last), Browser.TIMEOUT);
-    visit.seesCell("mail", "Dead letters", "^1$");
+    for (int i = 0; i < 30; i++) { // more than a page, and sorted before the retry
+      var key = new RetryTables.Key("crm", "mail", new UUID(0, i).toString());
+      retries.submit(
+          new RetryTables.Add(key, 1, "{\"email\":\"gone@example.com\"}", last), Browser.TIMEOUT);
+    }
+    visit.seesCell("mail", "Dead letters", "^30$");
     browser.emulate(1100, 1600, "light");
     visit.screenshot("service-retries");
 
     browser.click("[data-label=Retries] a", "1");
-    browser.sees("td", "IllegalArgumentException");
+    browser.sees("tr:only-child td", "IllegalArgumentException");
     browser.sees("td code", "<img src=x>");
     visit.capture("failed-events");
     browser.click(".crumbs a", "crm");
-    browser.click("[data-label='Dead letters'] a", "1");
-    browser.sees("tr:only-child", "gone@example.com");
+    browser.click("[data-label='Dead letters'] a", "30");
+    browser.sees("td", "gone@example.com");
+    browser.lacks("td", "IllegalArgumentException");
     browser.sees(".badge", "dead letter");
   }
 }

@@ -192,7 +192,8 @@ record ServiceCheck(Visit visit, Browser browser) {
     browser.sees("#banner", "service shop");
     browser.click("header a", "Services");
     browser.sees("td", "needs attention");
-    browser.click("td a", "shop");
+    browser.click("#banner a", "Show the service");
+    browser.sees("h1", "shop");
     browser.sees("#banner", "the consumer mail");
     browser.sees("#banner", "being retried: 1");
     visit.seesCell("Order(", "Calls/s", "[1-9]");

@@ -1,8 +1,10 @@
+import com.google.gson.Gson;
 import dengine.chaos.browser.Browser;
 import dengine.fixtures.process.Launcher;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.ServerConfigBuilder;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.stream.Stream;
 
 /// What the parts of the check share.
@@ -49,6 +51,14 @@ record Visit(Browser browser, String launcher, Path directory, Path screenshots)
         ("[...document.querySelectorAll('td[data-label=\"%s\"]')].some(cell =>"
                 + " cell.parentNode.innerText.startsWith('%s') && /%s/.test(cell.innerText))")
             .formatted(column, name, pattern));
+  }
+
+  /// Waits until the view's rows start with exactly these texts, in any order.
+  void seesFirstColumn(Collection<String> texts) throws Exception {
+    browser.await(
+        ("[...document.querySelectorAll('td:first-child')].map(cell => cell.textContent).sort()"
+                + ".join('|') === %s.sort().join('|')")
+            .formatted(new Gson().toJson(texts)));
   }
 
   /// Requires that each of these elements takes only one line.

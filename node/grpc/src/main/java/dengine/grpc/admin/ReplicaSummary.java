@@ -124,13 +124,16 @@ public final class ReplicaSummary {
 
   /// The [#tolerance] as a sentence.
   public Optional<String> toleranceLine() {
-    return tolerance.map(
-        it ->
-            switch (it.failures()) {
-              case 0 -> "The cluster tolerates no further failure of a voter.";
-              case 1 -> "The cluster tolerates 1 more failure of a voter.";
-              default -> "The cluster tolerates " + it.failures() + " more failures of voters.";
-            });
+    return tolerance.map(it -> "The cluster " + tolerates(it.failures()) + ".");
+  }
+
+  /// The predicate of a sentence about a cluster that survives this many more failures.
+  public static String tolerates(int failures) {
+    return switch (failures) {
+      case 0 -> "tolerates no further failure of a voter";
+      case 1 -> "tolerates 1 more failure of a voter";
+      default -> "tolerates " + failures + " more failures of voters";
+    };
   }
 
   /// A warning for each zone that the quorum depends on.

@@ -166,7 +166,7 @@ public final class ClusterPage {
   private Visitor requireData(Visitor visitor) {
     if (!visitor.seesData()) {
       AuditLog.rejected(visitor.name(), visitor.origin(), "http-keys");
-      throw new PermissionDeniedException(visitors.whyDataIsHidden());
+      throw new PermissionDeniedException(visitors.whyDataIsHidden(visitor.rules()));
     }
     return visitor;
   }

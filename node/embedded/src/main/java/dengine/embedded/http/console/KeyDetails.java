@@ -27,10 +27,17 @@ record KeyDetails(KeyValueStore store) {
   /// A version that expired takes three reads to find.
   private static final int PAGE_READS = 3 * PAGE_VERSIONS;
 
+  /// With the parameter `latest`, the read is linearizable, and therefore needs a leader.
   JsonObject json(Visitor visitor, HttpQuery query) {
     Bytes key = Wire.bytes(query, "key");
     long revision = Wire.number(query, "revision", 10);
-    Entry entry = read(visitor, RangeQuery.of(KeyRange.only(key)).at(revision));
+    RangeQuery wanted = RangeQuery.of(KeyRange.only(key)).at(revision);
+    RangeResult found =
+        query.parameter("latest").isEmpty()
+            ? visitor.read(wanted)
+            : visitor.run(new Request.Query(wanted));
+    Entry entry =
+        found.entries().stream().findFirst().orElseThrow(() -> NotFoundException.key(key));
     JsonObject json = Wire.metadata(entry);
     json.addProperty("size", entry.value().length());
     if (entry.value().length() <= HttpPost.MAX_BODY_BYTES) {
@@ -89,11 +96,5 @@ record KeyDetails(KeyValueStore store) {
       json.addProperty("compacted", true);
     }
     return json;
-  }
-
-  private static Entry read(Visitor visitor, RangeQuery key) {
-    return visitor.read(key).entries().stream()
-        .findFirst()
-        .orElseThrow(() -> NotFoundException.key(key.keys().from()));
   }
 }

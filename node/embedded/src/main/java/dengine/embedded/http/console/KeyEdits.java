@@ -3,6 +3,7 @@ package dengine.embedded.http.console;
 import com.google.gson.JsonObject;
 import dengine.api.Bytes;
 import dengine.api.Condition;
+import dengine.api.Condition.Comparison;
 import dengine.api.Operation;
 import dengine.api.PermissionDeniedException;
 import dengine.api.TimeToLive;
@@ -12,8 +13,9 @@ import dengine.embedded.http.HttpPost;
 import dengine.kv.request.Request;
 import java.util.Optional;
 
-/// Creates, changes and deletes keys. A write succeeds only if the key is still at the revision
-/// that the request names, or is still absent if that is 0.
+/// Creates, changes and deletes keys. A write succeeds only if the key is still at the request's
+/// `revision`, or is still absent if that is 0. A request that names the revision at which the key
+/// was `created` instead accepts any later version, unless the key has been deleted meanwhile.
 final class KeyEdits {
 
   /// The key is no longer as the user saw it. Nothing was written.
@@ -31,7 +33,7 @@ final class KeyEdits {
   static JsonObject put(Visitor visitor, HttpPost post) {
     Bytes key = Wire.bytes(post.query(), "key");
     Operation put =
-        seenRevision(post) == 0
+        creates(post)
             ? Operation.put(key, post.body())
             : Operation.put(key, post.body(), TimeToLive.KEEP);
     return write(visitor, post, "console-put", put);
@@ -54,7 +56,7 @@ final class KeyEdits {
       if (denial.isPresent()) {
         throw new PermissionDeniedException(denial.get());
       }
-      json.addProperty("revision", commit(visitor, change, seenRevision(post)));
+      json.addProperty("revision", commit(visitor, change, post));
       return json;
     } catch (RuntimeException failure) {
       result = failure.getClass().getSimpleName().replace("Exception", "");
@@ -64,19 +66,29 @@ final class KeyEdits {
     }
   }
 
-  private static long seenRevision(HttpPost post) {
-    return Wire.number(post.query(), "revision", 10);
+  private static long number(HttpPost post, String name) {
+    return Wire.number(post.query(), name, 10);
   }
 
-  private static long commit(Visitor visitor, Operation change, long seen) {
-    Condition unchanged = Condition.modRevision(change.key(), Condition.Comparison.EQUAL, seen);
+  private static boolean creates(HttpPost post) {
+    return number(post, "revision") == 0 && number(post, "created") == 0;
+  }
+
+  private static long commit(Visitor visitor, Operation change, HttpPost post) {
+    long created = number(post, "created");
+    Condition asSeen =
+        created == 0
+            ? Condition.modRevision(change.key(), Comparison.EQUAL, number(post, "revision"))
+            : Condition.createRevision(change.key(), Comparison.EQUAL, created);
     TransactionResult result =
-        visitor.run(new Request.Commit(Transaction.when(unchanged).then(change)));
+        visitor.run(new Request.Commit(Transaction.when(asSeen).then(change)));
     if (!result.succeeded()) {
+      // The other write may be the user's own, if its response was lost.
       throw new ConflictException(
-          seen == 0
+          creates(post)
               ? "this key already exists"
-              : "someone else has changed or deleted this key, so your change was not applied");
+              : "the key has been written or deleted since you loaded it, so this attempt was not"
+                  + " applied");
     }
     return result.revision();
   }

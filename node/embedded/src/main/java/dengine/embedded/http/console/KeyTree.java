@@ -8,6 +8,7 @@ import dengine.api.KeyRange;
 import dengine.api.RangeQuery;
 import dengine.embedded.http.HttpQuery;
 import dengine.kv.KeyValueStore;
+import dengine.kv.access.Denials;
 import dengine.kv.range.RangeCollector;
 import java.util.Arrays;
 import java.util.List;
@@ -55,6 +56,7 @@ final class KeyTree {
     List<KeyRange> ranges = visitor.readable(KeyRange.prefix(prefix));
     if (ranges.isEmpty()) {
       visitor.audit("scan", prefix.toString(), "PermissionDenied");
+      throw visitor.rules().denial(visitor.caller(), Denials.reading(KeyRange.prefix(prefix)));
     }
     JsonArray rows = new JsonArray();
     Optional<Bytes> next =

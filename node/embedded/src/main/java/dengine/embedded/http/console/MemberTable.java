@@ -2,7 +2,9 @@ package dengine.embedded.http.console;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import dengine.api.Admin;
+import dengine.engine.FaultTolerance;
 import dengine.engine.Node;
 import dengine.engine.ReplicaStatus;
 import dengine.engine.spi.Capacity;
@@ -15,6 +17,7 @@ import dengine.grpc.admin.ReplicaMessages;
 import dengine.grpc.admin.ReplicaSummary;
 import dengine.proto.v1.ServiceStatus;
 import dengine.proto.v1.StatusResponse;
+import dengine.raft.Membership;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -81,7 +84,10 @@ final class MemberTable {
         });
     ReplicaSummary replicas = replicas(reports);
     json.add("versionLines", Wire.strings(replicas.lines().stream()));
-    replicas.toleranceLine().ifPresent(line -> json.addProperty("tolerance", line));
+    List<Integer> unreachable = unreachable(reports);
+    json.add("unreachable", Wire.array(unreachable.stream().map(JsonPrimitive::new)));
+    toleranceLine(replicas, node.membership().membership(), unreachable)
+        .ifPresent(line -> json.addProperty("tolerance", line));
     json.add("zoneWarnings", Wire.strings(replicas.zoneWarnings().stream()));
     json.addProperty("hasPlacements", replicas.hasPlacements());
     json.add("alarms", Wire.strings(replicas.alarming().stream().map(ReplicaSummary::alarm)));
@@ -102,6 +108,35 @@ final class MemberTable {
       latestNanos = System.nanoTime();
     }
     return latest;
+  }
+
+  /// Leaves out this node, which may be unable to reach itself at its published address.
+  private List<Integer> unreachable(List<Report> reports) {
+    return reports.stream()
+        .filter(Silent.class::isInstance)
+        .map(report -> report.member().id())
+        .filter(id -> id != node.id())
+        .toList();
+  }
+
+  /// The leader still counts a member that has just failed, or that only this node cannot reach.
+  /// Empty if no leader has reported, or if the members that respond are no quorum.
+  static Optional<String> toleranceLine(
+      ReplicaSummary replicas, Membership members, List<Integer> unreachable) {
+    if (unreachable.isEmpty()) {
+      return replicas.toleranceLine();
+    }
+    int spare = FaultTolerance.of(members, id -> !unreachable.contains(id), Map.of()).failures();
+    long lostVoters = unreachable.stream().filter(members::isVoter).count();
+    return replicas
+        .tolerance()
+        .filter(unused -> 2 * lostVoters < members.voters().size())
+        .map(
+            ofLeader ->
+                "Without the unreachable %s, the cluster %s."
+                    .formatted(
+                        unreachable.size() == 1 ? "node" : "nodes",
+                        ReplicaSummary.tolerates(Math.min(spare, ofLeader.failures()))));
   }
 
   private static Stream<StatusResponse> responses(List<Report> reports) {

@@ -69,15 +69,23 @@ record PageAccess(
   }
 
   /// Why a visitor sees no data, and how to change that.
-  String whyDataIsHidden() {
+  String whyDataIsHidden(AccessRules rules) {
+    String enable =
+        "run `dengine auth enable`, or set monitoring.console_keys = true to show them on the"
+            + " node's own machine";
     if (tls.clientCertificates()) {
-      return "services and keys are hidden when client certificates are required";
+      return "services and keys are hidden, because the console cannot check client certificates."
+          + " To show them, remove the setting security.tls.client_certificates, and restart this"
+          + " node. "
+          + (rules.isEnabled()
+              ? "Its clients can then use a password instead of a certificate"
+              : "Its clients still need a certificate while authentication is off"
+                  + (showsKeys.orElse(false) ? "" : ". Then " + enable));
     }
     return showsKeys.orElse(false)
         ? "without authentication, services and keys are shown only on the node's own machine, at"
             + " localhost"
-        : "services and keys are hidden while authentication is off; run 'dengine auth enable', or"
-            + " set monitoring.console_keys = true to show them on the node's own machine";
+        : "services and keys are hidden while authentication is off; " + enable;
   }
 
   /// Not counted, so that looking at a node does not change its request rate.

@@ -1,6 +1,7 @@
 package dengine.embedded.http.console;
 
 import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
@@ -21,7 +22,8 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /// The data of the console's pages for services. Rows, timers and events stay text, because
@@ -32,7 +34,7 @@ record ServicePages(ServiceGateway gateway) {
 
   // After either of these, a search returns what it has found, with a cursor to continue from.
   private static final Duration MAX_SEARCH_TIME = Duration.ofSeconds(10);
-  private static final int MAX_SEARCH_BYTES = 256 << 10;
+  private static final int MAX_SEARCH_CHARS = 256 << 10;
 
   JsonObject list(Visitor visitor) {
     return Wire.message(gateway.list(visitor.caller()));
@@ -94,52 +96,61 @@ record ServicePages(ServiceGateway gateway) {
     return Wire.message(Visitor.await(gateway.indexProblems(callsOf(visitor), index)));
   }
 
+  /// The first page starts at the parameter `id`, or else at the next id in their order.
   JsonObject timers(Visitor visitor, HttpQuery query) {
     ListTimersRequest.Builder request =
         ListTimersRequest.newBuilder()
             .setService(query.parameter("service"))
-            .setOnlyFailed(!query.parameter("failed").isEmpty());
+            .setOnlyFailed(!query.parameter("failed").isEmpty())
+            .setLimit(PAGE_ITEMS);
     return search(
-        query,
+        from(query).isEmpty() ? ByteString.copyFromUtf8(query.parameter("id")) : from(query),
+        from -> gateway.timers(callsOf(visitor), request.setFrom(from).build()),
         "timers",
-        (from, limit) ->
-            gateway.timers(callsOf(visitor), request.setFrom(from).setLimit(limit).build()));
+        timer -> true);
   }
 
+  /// Either the dead letters, or the events that wait for a retry.
   JsonObject failedEvents(Visitor visitor, HttpQuery query) {
+    boolean dead = !query.parameter("dead").isEmpty();
     ListFailedEventsRequest.Builder request =
         ListFailedEventsRequest.newBuilder()
             .setService(query.parameter("service"))
             .setConsumer(query.parameter("consumer"))
-            .setOnlyDead(!query.parameter("dead").isEmpty());
+            .setOnlyDead(dead)
+            .setLimit(PAGE_ITEMS);
     return search(
-        query,
+        from(query),
+        from -> gateway.failedEvents(callsOf(visitor), request.setFrom(from).build()),
         "events",
-        (from, limit) ->
-            gateway.failedEvents(callsOf(visitor), request.setFrom(from).setLimit(limit).build()));
+        event -> event.get("dead").getAsBoolean() == dead);
   }
 
   /// Fills a page of a filtered list. That may take many calls, because each one examines only a
   /// limited number of items.
   ///
+  /// @param read takes the start of a page
   /// @param field the list in each response
-  /// @param read takes the start of a page and its limit
   private static JsonObject search(
-      HttpQuery query,
+      ByteString first,
+      Function<ByteString, CompletableFuture<? extends Message>> read,
       String field,
-      BiFunction<ByteString, Integer, CompletableFuture<? extends Message>> read) {
+      Predicate<JsonObject> isWanted) {
     JsonArray found = new JsonArray();
-    ByteString from = from(query);
+    ByteString from = first;
     long start = System.nanoTime();
-    long bytes = 0;
+    long chars = 0;
     while (true) {
-      Message response = Visitor.await(read.apply(from, PAGE_ITEMS - found.size()));
-      JsonObject page = Wire.message(response);
-      found.addAll(page.getAsJsonArray(field));
-      bytes += response.getSerializedSize();
+      JsonObject page = Wire.message(Visitor.await(read.apply(from)));
+      for (JsonElement item : page.getAsJsonArray(field)) {
+        if (isWanted.test(item.getAsJsonObject())) {
+          found.add(item);
+          chars += item.toString().length();
+        }
+      }
       if (!page.has("next")
-          || found.size() == PAGE_ITEMS
-          || bytes > MAX_SEARCH_BYTES
+          || found.size() >= PAGE_ITEMS
+          || chars > MAX_SEARCH_CHARS
           || System.nanoTime() - start > MAX_SEARCH_TIME.toNanos()) {
         page.add(field, found);
         return page;

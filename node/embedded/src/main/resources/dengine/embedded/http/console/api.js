@@ -6,6 +6,8 @@ const TIMEOUT_MILLIS = 30_000;
 const base = `${location.origin}${location.pathname}ui/`;
 
 const failure = (message, status) => Object.assign(new Error(message), {status});
+const inDoubt = (message, {method}) =>
+  method ? `${message} The change may or may not have been applied.` : message;
 
 /**
  * Pending while the browser asks for a password, and false if the user has declined. Nothing is
@@ -24,8 +26,7 @@ async function send(path, parameters, {timeout = TIMEOUT_MILLIS, ...options}) {
       {...options, headers: {'X-Dengine-Console': '1'}, signal: AbortSignal.timeout(timeout)});
     return {response, text: await response.text()};
   } catch {
-    throw failure('The node did not respond.' +
-      (options.method ? ' The change may or may not have been applied.' : ''));
+    throw failure(inDoubt('The node did not respond.', options));
   }
 }
 
@@ -43,16 +44,18 @@ async function request(path, parameters, options = {}, isRepeated = false) {
     return request(path, parameters, options, true);
   }
   if (!response.ok) {
-    throw failure(explain(response, text.trim()), response.status);
+    throw failure(explain(response, text.trim(), options), response.status);
   }
   return parse(text);
 }
 
-/** A proxy may respond with a page of HTML instead of a message. */
-function explain({status, statusText, headers}, text) {
+/** A proxy may respond with a page of HTML instead of a message, even after the node has acted. */
+function explain({status, statusText, headers}, text, options) {
   const isMessage = text && !headers.get('Content-Type')?.startsWith('text/html');
   const message = isMessage ? text : `HTTP ${status} ${statusText}`.trim();
-  return message[0].toUpperCase() + message.slice(1).replace(/\.?$/, '.');
+  const sentence = message[0].toUpperCase() + message.slice(1).replace(/\.?$/, '.');
+  const isRejection = status < 500 || (status === 503 && isMessage);
+  return isRejection ? sentence : inDoubt(sentence, options);
 }
 
 /** An integer that JavaScript would round becomes a string. */

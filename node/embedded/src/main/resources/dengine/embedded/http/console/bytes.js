@@ -20,9 +20,23 @@ export function toText(bytes) {
   }
 }
 
-/** A key for display, with binary and invisible characters as `\xNN`. */
+/** Characters that are invisible, look like a space, or reorder their neighbors. */
+const HIDDEN = /(?![ \n\t])[\p{Cc}\p{Cf}\p{Cs}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/gu;
+
+/** Combining marks count too, if the text looks the same as its composed form. */
+function replaceHidden(text, escape) {
+  const visible = text.replace(HIDDEN, escape);
+  return visible === visible.normalize() ? visible : visible.replace(/\p{M}/gu, escape);
+}
+
+/** Text with hidden characters as `\uNNNN`, so that JSON keeps its meaning. */
+export const reveal = text => replaceHidden(text,
+  hidden => hidden.replace(/./gs, unit => `\\u${hex(unit).padStart(4, '0')}`));
+
+/** A key for display. Binary and hidden characters become `\xNN`, as does a backslash before `xNN`. */
 export function label(bytes) {
-  const escape = part => part.replace(/[^ -~]/g, byte => `\\x${hex(byte)}`);
-  return toText(bytes)?.replace(/[\p{Cc}\p{Cf}]/gu, hidden => escape(fromText(hidden))) ??
-    escape(bytes);
+  const escape = part => part.replace(/./gs, byte => `\\x${hex(byte)}`);
+  const plain = bytes.replace(/\\(?=x[\da-f]{2})|[\n\t]|^ | $/g, escape);
+  return toText(bytes) === null ? plain.replace(/[^ -~]/g, escape)
+    : replaceHidden(toText(plain), hidden => escape(fromText(hidden)));
 }

@@ -29,7 +29,7 @@ function chart(samples, title, measure, format) {
   // An interval without a value leaves a gap. `h0` makes an isolated point visible.
   const d = points.map((point, i) => !known(point) ? '' : (known(points[i - 1]) ? 'L' : 'M') +
     `${99 - 98 * point.age / span} ${97 - 92 * point.value / (peak || 1)}h0`).join('');
-  return h('figure.card', h('figcaption', title),
+  return h('figure.card', h('figcaption', new Text(title)),
     h('strong', known(points.at(-1)) ? format(points.at(-1).value) : '–'),
     h('svg', {viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': true},
       h('path', {d})),

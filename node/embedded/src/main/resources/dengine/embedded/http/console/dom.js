@@ -1,6 +1,10 @@
-// Builds elements. Strings always become text nodes, so stored data is never parsed as HTML.
+// Builds elements. Strings always become text nodes, so stored data is never parsed as HTML. Their
+// hidden characters are escaped; pass a `Text` node to keep them.
 
-const present = children => children.flat(Infinity).filter(child => child || child === 0);
+import {reveal} from './bytes.js';
+
+const present = children => children.flat(Infinity).filter(child => child || child === 0)
+  .map(child => typeof child === 'string' ? reveal(child) : child);
 
 /** `h('a.button', {href}, 'Next')`. Attributes are optional; `on…` attributes are listeners. */
 export function h(selector, ...children) {
@@ -84,6 +88,10 @@ export const message = text =>
 export const error = text => h('p.error', {role: 'alert'}, message(text));
 export const button = (text, onclick, style = '') =>
   h(`button${style}`, {type: 'button', onclick}, text);
+export const searchInput = (name, label, value) => h('input', {
+  name, value, 'type': 'search', 'aria-label': label, 'placeholder': label,
+  'autocapitalize': 'off', 'spellcheck': false,
+});
 export const facts = all => h('dl.card', Object.entries(all).map(
   ([name, value]) => h('div', h('dt', name), h('dd', value))));
 

@@ -47,9 +47,11 @@ const PLACEMENT = [
   ['Priority', member => member.priority, '.number'],
 ];
 
+const BACKUP_TONES = {scheduled: 'good', unknown: 'quiet'};
+
 const BACKUPS = [
   ['Node', backup => h('strong', backup.id)],
-  ['State', ({state}) => connected ? badge(state, state === 'scheduled' ? 'good' : 'bad')
+  ['State', ({state}) => connected ? badge(state, BACKUP_TONES[state] ?? 'bad')
     : badge('unknown')],
   ['Details', backup => backup.details, '.text'],
 ];

@@ -81,6 +81,11 @@ async function navigate() {
   if (top && content.isConnected && scrollY === 0) {
     scrollTo(0, top);
   }
+  if (!top) { // A link may name one card of a view.
+    [...content.querySelectorAll('.card > h2')]
+      .find(title => title.textContent === currentRoute().parameters.card)
+      ?.parentNode.scrollIntoView({block: 'end'});
+  }
 }
 
 addEventListener('keydown', event => {

@@ -1,7 +1,7 @@
 // Links between views, such as `#/keys?prefix=/app/`. Parameters are byte strings.
 
-import {hex, label} from './bytes.js';
-import {code, h} from './dom.js';
+import {decodeText, fromText, hex, label} from './bytes.js';
+import {code, h, searchInput} from './dom.js';
 
 const encode = bytes => bytes.replace(/[^\w./:-]/g, byte => `%${hex(byte)}`);
 const decode = text =>
@@ -37,16 +37,30 @@ export function go(view, parameters) {
 export const link = (view, parameters, text, style = '') =>
   h(`a${style}`, {href: href(view, parameters)}, text);
 export const keyLink = key => link('key', {key}, code(label(key)));
+export const serviceLink = (name, text = name) => link('service', {service: fromText(name)}, text);
 export const leaseLink = id => id && link('lease', {id}, h('code', id));
 
 /** Splits after each slash. As on the server, a leading slash belongs to the first segment. */
 export const segments = key => key.split(/(?<=.\/)/s);
+
+export const parentOf = key => segments(key).slice(0, -1).join('');
 
 /** Links to the folders above a key or folder. */
 export function breadcrumbs(key) {
   const parts = segments(key).slice(0, -1);
   return h('nav.crumbs', {'aria-label': 'Parent folders'}, link('keys', {}, 'Keys'),
     parts.map((part, i) => link('keys', {prefix: parts.slice(0, i + 1).join('')}, label(part))));
+}
+
+/** A form that opens the first page of a view, with the user's text as the parameter `name`. */
+export function searchForm(view, parameters, name, placeholder) {
+  const input = searchInput(name, placeholder, decodeText(parameters[name]));
+  const onsubmit = event => {
+    event.preventDefault();
+    go(view, {...parameters, [name]: fromText(input.value), from: ''});
+  };
+  input.maxLength = 1024; // It has to fit into a request's URL.
+  return h('form.bar', {role: 'search', onsubmit}, input, h('button', 'Search'));
 }
 
 /** The start of the page before each page visited. The server only pages forward. */

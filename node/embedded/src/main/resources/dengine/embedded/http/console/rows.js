@@ -2,11 +2,11 @@
 
 import {get} from './api.js';
 import {decodeText, fromText} from './bytes.js';
-import {card, error, fill, h, message, table} from './dom.js';
+import {card, error, fill, h, message, searchInput, table} from './dom.js';
 import {count} from './format.js';
 import {recovering} from './live.js';
 import {go, pager} from './routes.js';
-import {findService, json, serviceHeading} from './services.js';
+import {findService, json, notFound, serviceHeading} from './services.js';
 
 /** The states in which an index has all rows. */
 const COMPLETE = ['READY', 'BUILT', 'FAILED'];
@@ -26,21 +26,16 @@ const read = route => get('rows',
 
 async function results(route) {
   const page = await read(route);
-  const following = page.rows.length > 0 ? ' These are the rows after it.' : '';
   return [
-    page.keyNotFound &&
-      h('p.bad', {role: 'status'}, 'No row has the key ', json(decodeText(route.key)), '.', following),
+    page.keyNotFound && notFound('row', 'key', json(decodeText(route.key)), page.rows),
     page.caveat && h('p.bad', `Warning: ${page.caveat}.`),
     pager(count(page.rows.length, 'row'), 'rows', {...route, from: route.from ?? ''}, page.next),
     table(COLUMNS, page.rows, route.index ? 'No rows match.' : 'No rows.'),
   ];
 }
 
-function searchForm(route, indexes) {
-  const input = (name, label) => h('input', {
-    name, 'type': 'search', 'value': decodeText(route[name]), 'aria-label': label,
-    'placeholder': label, 'autocapitalize': 'off', 'spellcheck': false,
-  });
+function lookupForm(route, indexes) {
+  const input = (name, label) => searchInput(name, label, decodeText(route[name]));
   const inputs = h('div.inputs');
   const showInputs = () => {
     const index = indexes.find(({id}) => id === choice.value);
@@ -73,6 +68,6 @@ export async function rowsView(route) {
     .filter(index => index.table === name && COMPLETE.includes(index.state)).map(describe);
   return [
     serviceHeading(service, name),
-    card('', searchForm(route, indexes), await recovering(() => results(route))),
+    card('', lookupForm(route, indexes), await recovering(() => results(route))),
   ];
 }

@@ -3,18 +3,21 @@
 import {get} from './api.js';
 import {decodeText, fromText} from './bytes.js';
 import {cluster, connected, samples} from './cluster.js';
-import {badge, card, code, facts, h, table} from './dom.js';
-import {count, duration, number, size} from './format.js';
+import {badge, card, code, facts, h, message, table} from './dom.js';
+import {duration, number, size} from './format.js';
 import {live, refreshButton} from './live.js';
-import {link} from './routes.js';
+import {link, serviceLink} from './routes.js';
 
 /** Rates are averages over this many polls. */
 const WINDOW = 6;
 const MAX_CHARS = 400;
 
-const serviceLink = name => link('service', {service: fromText(name)}, name);
 export const json = text => text.length <= MAX_CHARS ? code(text)
   : h('details', h('summary', code(`${text.slice(0, MAX_CHARS / 4)}…`)), h('pre', text));
+
+/** For a search that has found only the `items` after the one that the user wants. */
+export const notFound = (noun, property, wanted, items) => h('p.bad', {role: 'status'},
+  `No ${noun} has the ${property} `, wanted, '.', items.length > 0 && ` These are the ${noun}s after it.`);
 
 export async function findService(name) {
   const found = (await get('services')).services.find(service => service.name === name);
@@ -27,7 +30,7 @@ export async function findService(name) {
 /** The banner says what the trouble is. */
 const inTrouble = ({name}) => cluster.members.some(member => member.unhealthyServices?.includes(name));
 
-const explained = (label, why) => [label, h('span.quiet', ` ${why}`)];
+const explained = (label, why) => [label, h('span.quiet', ' ', message(why))];
 
 /** False if the leader and these members have reported. Silence is no sign of health. */
 function unknown(members = []) {
@@ -97,13 +100,15 @@ const requests = (service, kind, title, whenEmpty) => table([
 ], service[kind].map(one => ({...one, ...recent(service.name, kind, one.name)})), whenEmpty);
 
 /** Only the leader knows a consumer's trouble, and its status brings that to every node's page. */
-function consumerState(service, {name, retries, deadLetters}) {
+function consumerState(service, {name}) {
   const start = `service ${service.name}: the consumer ${name} `;
-  const problem = cluster.members.flatMap(member => member.serviceProblems ?? [])
-    .find(sentence => sentence.startsWith(start));
-  if (problem) {
-    const label = service.paused ? 'paused' : retries + deadLetters > 0 ? 'failing' : 'stuck';
-    return explained(badge(label, 'bad'), problem.slice(start.length).split(';')[0]);
+  const problems = new Set(cluster.members.flatMap(member => member.serviceProblems ?? [])
+    .filter(sentence => sentence.startsWith(start))
+    .map(sentence => sentence.slice(start.length).split(';')[0]));
+  if (problems.size > 0) {
+    const text = [...problems].join('; ');
+    const label = /has (failed events|dead letters)/.test(text) ? 'failing' : 'stuck';
+    return explained(badge(service.paused ? 'paused' : label, 'bad'), text);
   }
   return service.paused ? badge('paused') : disuse(service) || unknown() || badge('ok', 'good');
 }

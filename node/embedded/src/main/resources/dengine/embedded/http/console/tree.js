@@ -1,17 +1,23 @@
 // Browses and searches keys, one folder at a time. Never loads a value.
 
 import {get} from './api.js';
-import {fromText, fromWire, label, toText, toWire} from './bytes.js';
+import {fromWire, label, toWire} from './bytes.js';
 import {cluster} from './cluster.js';
 import {badge, button, card, code, h, table} from './dom.js';
 import {createKey} from './editor.js';
 import {count, number} from './format.js';
 import {live} from './live.js';
-import {breadcrumbs, go, keyLink, link, pager, segments} from './routes.js';
+import {breadcrumbs, keyLink, link, pager, parentOf, searchForm, segments} from './routes.js';
+
+/** A prefix such as `team-a` ends inside a name, and lists only a part of its folder. */
+const folderOf = prefix => /.\/$/s.test(prefix) ? prefix : parentOf(prefix);
+
+const title = prefix => !prefix ? 'Keys'
+  : label(segments(prefix).at(-1)) + (prefix === folderOf(prefix) ? '' : '*');
 
 function name(row, prefix) {
   const key = fromWire(row.key);
-  const text = code(label(key.slice(prefix.length) || key));
+  const text = code(label(key.slice(folderOf(prefix).length) || key));
   return 'count' in row
     ? link('keys', {prefix: key}, text, '.folder')
     : [link('key', {key}, text, '.leaf'), row.lease && [' ', badge('leased')]];
@@ -20,8 +26,8 @@ function name(row, prefix) {
 async function listing({prefix, search, from}) {
   const page =
     await get('tree', {prefix: toWire(prefix), search: toWire(search), from: toWire(from)});
-  const summary = search
-    ? `${number(page.rows.length)} shown of ${count(page.total, 'key')}` : count(page.total, 'key');
+  const scope = cluster.readable ? ' that you can read' : '';
+  const summary = `${search && `${number(page.rows.length)} shown of `}${count(page.total, 'key')}${scope}`;
   const columns = [
     ['Name', row => name(row, prefix), '.text'],
     ['Keys', row => 'count' in row && number(row.count), '.number'],
@@ -30,7 +36,7 @@ async function listing({prefix, search, from}) {
   return [
     pager(summary, 'keys', {prefix, search, from}, page.next && fromWire(page.next)),
     table(columns, page.rows, page.next ? 'No matches so far. Choose Next to search further.'
-      : search ? 'No keys match.' : 'No keys here.'),
+      : search ? `No keys${scope} match.` : `No keys here${scope}.`),
   ];
 }
 
@@ -43,22 +49,15 @@ function readable(ranges) {
 }
 
 export function treeView({prefix = '', search = '', from = ''}) {
-  const input = h('input', {
-    type: 'search', value: toText(search) ?? '', maxlength: 256, 'aria-label': 'Search key names',
-    placeholder: 'Search key names (press /)', autocapitalize: 'off', spellcheck: false,
-  });
-  const onsubmit = event => {
-    event.preventDefault();
-    go('keys', {prefix, search: fromText(input.value)});
-  };
+  const folder = folderOf(prefix);
   return [
     prefix && breadcrumbs(prefix),
-    h('div.bar', h('h1', label(segments(prefix).at(-1) || 'Keys')),
+    h('div.bar', h('h1', title(prefix)),
       cluster.writes && button('New key', () => createKey(prefix), '.primary')),
-    h('form.bar', {role: 'search', onsubmit}, input, h('button', 'Search')),
+    searchForm('keys', {prefix, search}, 'search', 'Search key names (press /)'),
     cluster.readable && readable(cluster.readable),
     card('', live(() => listing({prefix, search, from}))),
     search && h('p.quiet', 'Deleted keys are not listed. Open the history of ',
-      keyLink(search.startsWith(prefix) ? search : prefix + search), '.'),
+      keyLink(search.startsWith(folder) ? search : folder + search), '.'),
   ];
 }

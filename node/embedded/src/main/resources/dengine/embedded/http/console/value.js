@@ -52,8 +52,8 @@ export function valueView(entry) {
   const bytes = fromWire(entry.value);
   const text = toText(bytes);
   const json = isJson(text);
-  const content = h('pre', {tabindex: 0}, json ? formatJson(text) : text ?? hexDump(bytes));
-  const onchange = event => fill(content, event.target.checked ? text : formatJson(text));
+  const content = h('pre', {tabindex: 0}, json ? formatJson(text) : new Text(text ?? hexDump(bytes)));
+  const onchange = event => fill(content, event.target.checked ? new Text(text) : formatJson(text));
   return [
     h('div.bar',
       h('span.quiet', badge(json ? 'JSON' : text === null ? 'binary' : 'text'), size(entry.size),

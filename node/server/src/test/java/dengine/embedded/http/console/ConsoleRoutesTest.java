@@ -117,7 +117,8 @@ final class ConsoleRoutesTest {
     assertThat(root.get("total").getAsInt()).isEqualTo(6);
     assertThat(keys(get("ada", "tree?search=" + wire("X"))))
         .containsExactly("/mixed/a", "/mixed/c", "/mixed/d", "/mixed/e");
-    assertThat(keys(get("ada", "tree?prefix=" + wire("/secret/")))).isEmpty();
+    assertThat(keys(get("ada", "tree?prefix=" + wire("/app/empty/")))).isEmpty();
+    assertThat(status(request("ada", "tree?prefix=" + wire("/secret/")))).isEqualTo(403);
     assertThat(column(get("ada", "members"), "readable", "name"))
         .contains("/app/*")
         .doesNotContain("/inbox/*");
