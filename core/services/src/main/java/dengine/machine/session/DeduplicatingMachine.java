@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Wraps an application's state machine so that it gets only the first copy of each command.
@@ -246,12 +247,23 @@ public final class DeduplicatingMachine extends ForwardingStateMachine
 
   @Override
   public long growth(byte[] command) {
-    return Envelope.isIn(command) ? inner.growth(Envelope.payload(command)) : 0;
+    return sumOf(command, inner::growth);
   }
 
   @Override
   public long bytesWritten(byte[] command) {
-    return Envelope.isIn(command) ? inner.bytesWritten(Envelope.payload(command)) : 0;
+    return sumOf(command, inner::bytesWritten);
+  }
+
+  /// Gives no credit for a command that frees space, because that is only an estimate.
+  private static long sumOf(byte[] entry, ToLongFunction<byte[]> bytes) {
+    long sum = 0;
+    if (Envelope.isIn(entry)) {
+      for (byte[] command : Envelope.commands(entry)) {
+        sum += Math.max(0, bytes.applyAsLong(command));
+      }
+    }
+    return sum;
   }
 
   /// An application's digest is usually a sum of hash codes, which changes with any new field.

@@ -68,8 +68,8 @@ public record Envelope(
         (short) SHORTS.get(command, 0) == PACK_MAGIC);
   }
 
-  /// The application's bytes in a command that has an envelope.
-  public static byte[] payload(byte[] command) {
+  /// The bytes after the envelope, which are the application's command unless they are a pack.
+  static byte[] payload(byte[] command) {
     return Arrays.copyOfRange(command, BYTES, command.length);
   }
 

@@ -31,15 +31,21 @@ public final class Packer {
   /// lately applied as many as are in flight within this time, which needs no backpressure.
   static final long WINDOW_NANOS = 250_000_000;
 
+  /// A pack has the latest deadline of its commands, so their deadlines must be this close.
+  private static final long MAX_DEADLINE_GAP_NANOS = 10_000_000;
+
   /// See [Submitter#submit].
   @FunctionalInterface
   public interface Target {
     void submit(byte[] payload, boolean isPack, int version, Duration timeout, Completion done);
   }
 
-  private record Command(byte[] payload, Completion completion) {}
-
-  private record Pack(int version, Duration timeout, long deadline, List<Command> commands) {}
+  private record Command(byte[] payload, int version, long deadline, Completion completion) {
+    boolean mayJoin(Command first) {
+      return version == first.version
+          && Math.abs(deadline - first.deadline) <= MAX_DEADLINE_GAP_NANOS;
+    }
+  }
 
   private final BargingLock lock = new BargingLock();
   private final Target target;
@@ -56,7 +62,7 @@ public final class Packer {
 
   // Guarded by the lock.
   private long appliedBeforeWindow;
-  private @Nullable Pack open;
+  private @Nullable List<Command> open;
   private volatile boolean isFlushScheduled;
 
   /// @param isPermitted whether the state machine and the cluster's version permit packs
@@ -83,14 +89,18 @@ public final class Packer {
     if (now - windowStart >= WINDOW_NANOS) {
       startWindow(now);
     }
-    Command command = new Command(payload, completion);
+    Command command = new Command(payload, version, now + timeout.toNanos(), completion);
     if (inFlight == 1 || inFlight > maxInFlight || payload.length > MAX_COMMAND_BYTES) {
       if (maxInFlight > 0 || isFlushScheduled) {
         flush(); // otherwise this command could overtake those of the open pack
       }
-      sendAlone(command, version, timeout);
-    } else if (add(command, version, timeout, now)) {
-      executor.execute(this::flush);
+      send(List.of(command), now);
+    } else if (add(command)) {
+      try {
+        executor.execute(this::flush);
+      } catch (Throwable exhausted) { // later commands rely on this flush too
+        flush();
+      }
     }
   }
 
@@ -109,16 +119,16 @@ public final class Packer {
   }
 
   /// Returns whether the caller has to schedule a flush.
-  private boolean add(Command command, int version, Duration timeout, long now) {
+  private boolean add(Command command) {
     try (var held = lock.hold()) {
-      if (open != null && (open.version != version || !open.timeout.equals(timeout))) {
+      if (open != null && !command.mayJoin(open.getFirst())) {
         sendOpen();
       }
       if (open == null) {
-        open = new Pack(version, timeout, now + timeout.toNanos(), new ArrayList<>(MAX_COMMANDS));
+        open = new ArrayList<>(MAX_COMMANDS);
       }
-      open.commands.add(command);
-      if (open.commands.size() == MAX_COMMANDS) {
+      open.add(command);
+      if (open.size() == MAX_COMMANDS) {
         sendOpen();
       }
       boolean isFirst = !isFlushScheduled;
@@ -136,44 +146,55 @@ public final class Packer {
   }
 
   private void sendOpen() {
-    Pack pack = open;
+    List<Command> commands = open;
     open = null;
-    if (pack != null && pack.commands.size() == 1) {
-      sendSeparately(pack);
-    } else if (pack != null) {
-      byte[] payload = Envelope.pack(pack.commands.stream().map(Command::payload).toList());
-      Completion ended = (results, failure) -> ended(pack, results, failure);
-      target.submit(payload, true, pack.version, timeLeft(pack), ended);
+    if (commands != null) {
+      send(commands, clock.nanoTime());
     }
   }
 
-  private void ended(Pack pack, @Nullable Object results, @Nullable NodeException failure) {
-    if (failure instanceof NodeException.Refused) {
-      // The reason may be the pack's size, or one command that a member could not decode.
-      executor.execute(() -> sendSeparately(pack));
-      return;
+  /// Sends the commands in one entry, which is a pack if there are several.
+  private void send(List<Command> commands, long now) {
+    try {
+      Command first = commands.getFirst();
+      long left = first.deadline - now;
+      for (int i = 1; i < commands.size(); i++) {
+        left = Math.max(left, commands.get(i).deadline - now);
+      }
+      boolean isPack = commands.size() > 1;
+      byte[] payload =
+          isPack ? Envelope.pack(commands.stream().map(Command::payload).toList()) : first.payload;
+      Completion ended = (result, failure) -> ended(commands, result, failure);
+      target.submit(payload, isPack, first.version, Duration.ofNanos(left), ended);
+    } catch (Throwable error) { // such as running out of memory; no timer would end these calls
+      ended(commands, null, new NodeException.OutcomeUnknown("submit failed: " + error));
     }
-    (failure == null ? applied : failed).addAndGet(pack.commands.size());
-    for (int i = 0; i < pack.commands.size(); i++) {
-      Object result = failure == null ? ((List<?>) Objects.requireNonNull(results)).get(i) : null;
-      pack.commands.get(i).completion.ended(result, failure);
+  }
+
+  private void ended(
+      List<Command> commands, @Nullable Object result, @Nullable NodeException failure) {
+    if (commands.size() == 1) {
+      complete(commands.getFirst(), result, failure);
+    } else if (failure == null) {
+      List<?> results = (List<?>) Objects.requireNonNull(result);
+      for (int i = 0; i < commands.size(); i++) {
+        complete(commands.get(i), results.get(i), null);
+      }
+    } else {
+      long now = clock.nanoTime();
+      for (Command command : commands) {
+        if (failure instanceof NodeException.Refused && command.deadline - now > 0) {
+          // The reason may be the pack's size, or one command that a member could not decode.
+          send(List.of(command), now);
+        } else {
+          complete(command, null, failure);
+        }
+      }
     }
   }
 
-  private void sendSeparately(Pack pack) {
-    pack.commands.forEach(command -> sendAlone(command, pack.version, timeLeft(pack)));
-  }
-
-  private Duration timeLeft(Pack pack) {
-    return Duration.ofNanos(pack.deadline - clock.nanoTime());
-  }
-
-  private void sendAlone(Command command, int version, Duration timeout) {
-    Completion counted =
-        (result, failure) -> {
-          (failure == null ? applied : failed).incrementAndGet();
-          command.completion.ended(result, failure);
-        };
-    target.submit(command.payload, false, version, timeout, counted);
+  private void complete(Command command, @Nullable Object result, @Nullable NodeException failure) {
+    (failure == null ? applied : failed).incrementAndGet();
+    command.completion.ended(result, failure);
   }
 }

@@ -84,7 +84,7 @@ public final class FieldsData {
         if (entry.kind() != Entry.Kind.COMMAND || !Envelope.isIn(entry.payload())) {
           continue;
         }
-        byte[] command = Envelope.payload(entry.payload());
+        byte[] command = Envelope.commands(entry.payload()).getFirst();
         int kind = command.length == 0 ? 0 : command[0];
         if (kind < FieldsReplay.STAMP || kind > FieldsReplay.RESET_TIME) {
           return jsonOffset(command) > 0 && !isOwn.test(command);

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Which commands share an entry, and what their callers are told.
@@ -28,6 +29,8 @@ final class PackerTest {
   private final Map<String, Object> outcomes = new HashMap<>();
   private long now;
   private boolean isPermitted = true;
+  private @Nullable Error sendFailure;
+  private @Nullable Error scheduleFailure;
 
   private final Clock clock =
       new Clock() {
@@ -42,7 +45,7 @@ final class PackerTest {
         }
       };
 
-  private final Packer packer = new Packer(this::record, tasks::add, clock, () -> isPermitted);
+  private final Packer packer = new Packer(this::record, this::schedule, clock, () -> isPermitted);
 
   @Test
   void commandsThatArriveBeforeTheFlushShareAnEntryAndGetTheirOwnResults() {
@@ -106,6 +109,72 @@ final class PackerTest {
   }
 
   @Test
+  void aPackThatIsRejectedAtItsDeadlineIsNotSentAgain() {
+    load(200, 1);
+    submit("first", "a", "b");
+    runTasks();
+    var overloaded = new NodeException.Refused(new Refusal.Overloaded("backlog"));
+
+    now += TIMEOUT.toNanos();
+    sent.getLast().done.ended(null, overloaded);
+    runTasks();
+
+    assertThat(sent).hasSize(2);
+    assertThat(outcomes).isEqualTo(Map.of("a", overloaded, "b", overloaded));
+  }
+
+  @Test
+  void aPackEndsNoCommandBeforeItsDeadline() {
+    load(200, 1);
+
+    submit("first", "a");
+    now += 1_000_000;
+    submit("b");
+    runTasks();
+
+    assertThat(entries()).containsExactly(List.of("first"), List.of("a", "b"));
+    assertThat(sent.getLast().timeout).isEqualTo(TIMEOUT);
+  }
+
+  @Test
+  void aCommandAfterAPauseDoesNotShareTheDeadlineOfThoseBeforeIt() {
+    load(200, 1);
+
+    submit("first", "a", "b");
+    now += 200_000_000;
+    submit("c", "d");
+    runTasks();
+
+    assertThat(entries()).containsExactly(List.of("first"), List.of("a", "b"), List.of("c", "d"));
+    assertThat(sent).map(Sent::timeout).containsExactly(TIMEOUT, TIMEOUT.minusMillis(200), TIMEOUT);
+  }
+
+  @Test
+  void theCallersOfAPackThatCannotBeSentDoNotWaitForever() {
+    load(200, 1);
+    submit("first", "a", "b");
+
+    sendFailure = new InternalError("no memory");
+    runTasks();
+
+    assertThat(outcomes).containsOnlyKeys("a", "b");
+    assertThat(outcomes.values()).hasOnlyElementsOfType(NodeException.OutcomeUnknown.class);
+  }
+
+  @Test
+  void aFlushThatCannotBeScheduledHoldsNoCommandUp() {
+    load(200, 1);
+
+    scheduleFailure = new InternalError("no memory");
+    submit("first", "a");
+    scheduleFailure = null;
+    submit("b", "c");
+    runTasks();
+
+    assertThat(entries()).containsExactly(List.of("first"), List.of("a"), List.of("b", "c"));
+  }
+
+  @Test
   void aPackThatMayHaveBeenAppliedIsNotSentAgain() {
     load(200, 1);
     submit("first", "a", "b");
@@ -164,6 +233,9 @@ final class PackerTest {
   }
 
   private void record(byte[] payload, boolean isPack, int version, Duration time, Completion done) {
+    if (sendFailure != null) {
+      throw sendFailure;
+    }
     byte[] entry = new byte[Envelope.BYTES + payload.length];
     System.arraycopy(payload, 0, entry, Envelope.BYTES, payload.length);
     new Envelope(1, version, 1, 1, 1, 0, isPack).writeInto(entry);
@@ -172,6 +244,13 @@ final class PackerTest {
             .map(it -> new String(it, StandardCharsets.UTF_8))
             .toList();
     sent.add(new Sent(commands, version, time, done));
+  }
+
+  private void schedule(Runnable task) {
+    if (scheduleFailure != null) {
+      throw scheduleFailure;
+    }
+    tasks.add(task);
   }
 
   private void runTasks() {

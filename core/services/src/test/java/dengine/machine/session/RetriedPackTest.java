@@ -2,6 +2,7 @@ package dengine.machine.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dengine.engine.application.ForwardingStateMachine;
 import dengine.engine.spi.Execution;
 import dengine.engine.spi.StateMachine;
 import dengine.machine.Codec;
@@ -104,6 +105,27 @@ final class RetriedPackTest {
     assertThat(apply(target, 3, second, first, second))
         .containsExactly(Verdict.FIRST, Verdict.DUPLICATE, Verdict.DUPLICATE);
     assertThat(restored.<String>read(machine -> machine.text)).isEqualTo("abcde");
+  }
+
+  /// A release may replace a simple state machine with a low-level one of the same name.
+  @Test
+  void theQuotaAsksTheMachineAboutEachOfItsCommands() {
+    StateMachine sizing =
+        new ForwardingStateMachine(new TypedAdapter<>(Text::new)) {
+          @Override
+          public long growth(byte[] command) {
+            return Long.parseLong(new String(command, StandardCharsets.UTF_8));
+          }
+
+          @Override
+          public long bytesWritten(byte[] command) {
+            return 2 * growth(command);
+          }
+        };
+    byte[] pack = pack(1, "100", "-500", "20");
+
+    assertThat(deduplicating(sizing).growth(pack)).isEqualTo(120);
+    assertThat(deduplicating(sizing).bytesWritten(pack)).isEqualTo(240);
   }
 
   private static DeduplicatingMachine deduplicating(StateMachine inner) {
