@@ -14,7 +14,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -62,24 +61,31 @@ final class RecordPrefetchTest {
   }
 
   @Test
+  @SuppressWarnings("ThreadPriorityCheck") // the loop waits for another thread
   void noReadOutlastsTheBatchOrFailsIt() {
     sample(DISK_NANOS, 1);
     var started = new CompletableFuture<Boolean>();
     var ending = new CompletableFuture<Boolean>();
+    var atReturn = new CompletableFuture<Integer>();
+    Thread writer = Thread.currentThread();
     AtomicInteger running = new AtomicInteger();
     onRead =
         key -> {
           running.incrementAndGet();
           started.complete(true);
           ending.join();
-          LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20)); // the work ends first
+          // The work has ended, so the writer either waits for this read or returns without it.
+          while (writer.getState() != Thread.State.WAITING && !atReturn.isDone()) {
+            Thread.yield();
+          }
           running.decrementAndGet();
           throw new StorageException.Corrupt(Path.of("state"), 0, "a bad block", "restore it");
         };
 
     prefetch.during(puts(), () -> ending.complete(started.join()));
+    atReturn.complete(running.get());
 
-    assertThat(running).hasValue(0);
+    assertThat(atReturn).isCompletedWithValue(0);
   }
 
   /// Makes enough reads for a decision, of which one in `period` takes that long.
