@@ -31,6 +31,10 @@
     </dependency>
     <dependency>
       <groupId>io.dengine</groupId>
+      <artifactId>dengine-services</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.dengine</groupId>
       <artifactId>dengine-grpc</artifactId>
     </dependency>
     <dependency>

@@ -2,6 +2,7 @@ package dengine.stress;
 
 import dengine.api.lock.LockScenarios;
 import dengine.engine.spi.WorkerScenarios;
+import dengine.machine.session.PackerScenarios;
 import dengine.stress.Fray.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,7 +50,11 @@ public final class WakeUpsMain {
           new Scenario(
               LockScenarios.class,
               "timer",
-              new InjectedBug("api.lock.TaskTimer", "schedule", "wakeAll")));
+              new InjectedBug("api.lock.TaskTimer", "schedule", "wakeAll")),
+          new Scenario(
+              PackerScenarios.class,
+              "packer",
+              new InjectedBug("machine.session.Packer", "submit", "execute")));
 
   private WakeUpsMain() {}
 
