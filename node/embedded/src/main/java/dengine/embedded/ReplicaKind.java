@@ -11,7 +11,7 @@ import dengine.machine.session.DeduplicatingMachine;
 import dengine.machine.session.MachineName;
 import dengine.machine.session.Packer;
 import dengine.machine.session.Submitter;
-import java.security.SecureRandom;
+import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,8 @@ final class ReplicaKind<M, C, R extends @Nullable Object>
     this.setup = setup;
     this.access = access;
     // Not from the builder's random source: with a fixed seed, a restart would reuse the session.
-    this.submitter = new Submitter(access.name(), new SecureRandom().nextLong(), setup.execution);
+    long session = ByteBuffer.wrap(setup.execution.newSecret(Long.BYTES)).getLong();
+    this.submitter = new Submitter(access.name(), session, setup.execution);
   }
 
   @Override

@@ -10,14 +10,12 @@ import dengine.embedded.Replica;
 import dengine.engine.Node;
 import dengine.engine.replica.PeerReport;
 import dengine.engine.spi.StorageException;
-import dengine.engine.spi.Transport;
 import dengine.machine.Codec;
 import dengine.machine.SimpleStateMachine;
-import dengine.raft.Message;
 import dengine.testkit.simulation.machine.NodeProcess;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
-import dengine.testkit.simulation.workload.ForwardingTransport;
+import dengine.testkit.simulation.workload.ChangedReports;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -201,7 +199,7 @@ final class ShopCluster extends ScriptedCluster {
       var replica =
           Replica.builder(config, () -> new Shop(release, version))
               .openStorage(parts.storage())
-              .transport(new Buggy(parts.transport()))
+              .transport(new ChangedReports(parts.transport(), newest -> newest, this::inject))
               .clock(parts.process())
               .execution(parts.process())
               .random(random)
@@ -281,46 +279,11 @@ final class ShopCluster extends ScriptedCluster {
     return acknowledged.size();
   }
 
-  private final class Buggy extends ForwardingTransport {
-    Buggy(Transport network) {
-      super(network);
-    }
-
-    @Override
-    public void send(int to, Message message) {
-      super.send(to, PeerReport.of(message).map(it -> inject(it).toMessage()).orElse(message));
-    }
-
-    private PeerReport inject(PeerReport it) {
-      PeerReport.Application application = it.application();
-      return new PeerReport(
-          it.release(),
-          it.newest(),
-          it.holdsUpgrade(),
-          it.health(),
-          it.unconfirmedCopy(),
-          it.unreadable(),
-          it.agreedIndex(),
-          it.repairs(),
-          it.suspicion(),
-          it.heardSuspicion(),
-          it.neededIndex(),
-          it.acknowledged(),
-          it.lostEntries(),
-          it.latest(),
-          it.replies(),
-          it.applied(),
-          it.candidacy(),
-          it.committed(),
-          it.snapshotTurn(),
-          it.wallMillis(),
-          new PeerReport.Application(
-              application.replaying() && bug != Bug.VERSION_RISES_DURING_REPLAY,
-              bug == Bug.SCHEMAS_ARE_NOT_COMPARED ? 0 : application.schemaHash(),
-              application.heardSchemaHash(),
-              bug == Bug.SCHEMAS_ARE_NOT_COMPARED ? "" : application.schema()),
-          it.clockCheck(),
-          it.services());
-    }
+  private PeerReport.Application inject(PeerReport.Application application) {
+    return new PeerReport.Application(
+        application.replaying() && bug != Bug.VERSION_RISES_DURING_REPLAY,
+        bug == Bug.SCHEMAS_ARE_NOT_COMPARED ? 0 : application.schemaHash(),
+        application.heardSchemaHash(),
+        bug == Bug.SCHEMAS_ARE_NOT_COMPARED ? "" : application.schema());
   }
 }

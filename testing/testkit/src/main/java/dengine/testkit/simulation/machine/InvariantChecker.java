@@ -336,7 +336,7 @@ public final class InvariantChecker {
             && core.tailBytes() <= entries
             && core.held() <= 3 * node.parameters().machines() * core.unwritten()
             && core.unappliedBytes() <= core.tailBytes() + core.applyingBytes()
-            && status.load().calls() <= MAX_CALLS
+            && status.load().calls() <= MAX_CALLS + (running == null ? 0 : running.burstCalls())
             && status.load().readers() <= MAX_CALLS,
         node,
         "too much work is pending: " + status.load());

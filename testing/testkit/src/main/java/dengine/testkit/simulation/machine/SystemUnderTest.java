@@ -45,6 +45,11 @@ public interface SystemUnderTest {
       return 0;
     }
 
+    /// How many calls the users' bursts may add to the few that a node usually has pending.
+    default int burstCalls() {
+      return 0;
+    }
+
     /// Whether the run makes states wrong on purpose, so that nodes may raise an alarm.
     default boolean mayDiverge() {
       return false;
