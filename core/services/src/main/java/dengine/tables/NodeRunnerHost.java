@@ -83,6 +83,11 @@ record NodeRunnerHost(Node node, KeyValueStore store, TimeShift shift) implement
   }
 
   @Override
+  public long doubtedIndex() {
+    return node.services().doubtedIndex();
+  }
+
+  @Override
   public Capacity capacity() {
     return node.capacity();
   }

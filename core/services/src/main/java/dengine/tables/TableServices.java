@@ -23,6 +23,7 @@ import dengine.tables.release.SchemaGuard;
 import dengine.tables.reserve.LockReserve;
 import dengine.tables.retries.RetryTables;
 import dengine.tables.runner.Definition;
+import dengine.tables.runner.MirrorLog;
 import dengine.tables.runner.Payload;
 import dengine.tables.runner.ReleaseCheck;
 import dengine.tables.runner.Reply;
@@ -400,8 +401,8 @@ public final class TableServices {
         schemas.updateRetired(host::schemaOf);
         schemas.recordUnused(() -> servicesWithData(host));
         for (String name : node.isLeading() ? host.storedServices() : List.<String>of()) {
-          if (!services.containsKey(name) && host.schemaOf(name).hasUnfinishedDrop()) {
-            tools.continueDrop(name, now);
+          if (!services.containsKey(name) && needsRunner(name)) {
+            tools.keepRunning(name, now);
           }
         }
         storesRetries = retries.exists();
@@ -413,6 +414,11 @@ public final class TableServices {
       // The store is being replaced or closed, or has failed, which its other readers report.
       LOG.log(System.Logger.Level.DEBUG, "event=services-not-surveyed", unavailable);
     }
+  }
+
+  private boolean needsRunner(String name) {
+    return host.schemaOf(name).hasUnfinishedDrop()
+        || host.stored(name, rows -> MirrorLog.isDoubted(rows, node.services().doubtedIndex()));
   }
 
   private void sweepAgain() {

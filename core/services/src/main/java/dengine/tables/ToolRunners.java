@@ -93,8 +93,8 @@ final class ToolRunners {
     wake.run();
   }
 
-  /// Lets a drop go on for some seconds.
-  void continueDrop(String service, long now) {
+  /// Lets work that needs no request, such as a drop, go on for some seconds.
+  void keepRunning(String service, long now) {
     need(service, RequestKind.DROP, now).ifPresent(own -> own.runner.wake());
   }
 

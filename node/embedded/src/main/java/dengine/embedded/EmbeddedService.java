@@ -231,6 +231,7 @@ public final class EmbeddedService<S, E> implements ServiceClient<E> {
 
   @Override
   public ChangePage changes(String position, String... tables) {
+    Objects.requireNonNull(position, "the position is null; pass \"\" to begin");
     var request = new Mirrors.Request(position, List.of(tables), table -> {});
     String name = service.types().name();
     return await(() -> engine.tools().named(name).changes(request, deadline()), false);

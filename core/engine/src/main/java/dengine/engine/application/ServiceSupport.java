@@ -66,6 +66,10 @@ public interface ServiceSupport {
   /// Adds a listener, and tells it about the members that are already known to be wrong.
   void watchDivergences(DivergenceListener listener);
 
+  /// An index up to which a member may have served wrong data; 0 if this process knows of none. It
+  /// rises when a diverged or disputed member leaves service, falls silent or is right again.
+  long doubtedIndex();
+
   /// Tells the members what this node's services can do, so that the right release leads.
   void describeRelease(ServiceRelease release);
 

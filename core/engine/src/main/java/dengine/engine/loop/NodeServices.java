@@ -114,6 +114,11 @@ public final class NodeServices implements ServiceSupport {
   }
 
   @Override
+  public long doubtedIndex() {
+    return loop.replicas().doubtedIndex();
+  }
+
+  @Override
   public void describeRelease(ServiceRelease release) {
     loop.run(() -> loop.replicas().describeRelease(release));
   }

@@ -45,9 +45,11 @@ import dengine.raft.SnapshotPoint;
 import java.lang.System.Logger;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -261,6 +263,11 @@ public final class ReplicaCoordinator {
 
   void watchDivergences(DivergenceListener listener) {
     divergences.add(listener);
+  }
+
+  /// See [Divergences#doubtedIndex]. Any thread.
+  long doubtedIndex() {
+    return divergences.doubtedIndex();
   }
 
   void describeRelease(ServiceRelease release) {
@@ -699,6 +706,7 @@ public final class ReplicaCoordinator {
   }
 
   private void tellListeners(Collection<ReplicaStatus.Member> members) {
+    Set<Integer> doubted = new HashSet<>();
     for (ReplicaStatus.Member member : members) {
       boolean was = feed.current().member(member.id()).filter(ReplicaFeed::isWrong).isPresent();
       if (!ReplicaFeed.isWrong(member)) {
@@ -706,7 +714,19 @@ public final class ReplicaCoordinator {
       } else if (!was && !isOnlyUnreadable(member.id())) {
         divergences.isWrong(member.id(), own.agreedIndex(member.id()));
       }
+      Optional<Health> reported =
+          member.id() == self
+              ? Optional.of(own.health())
+              : reports.current(member.id()).map(PeerReport::health);
+      if (reported.filter(it -> it == Health.SUSPECT || it == Health.DISPUTED).isPresent()) {
+        divergences.doubtsItself(member.id());
+      }
+      if (reported.isPresent()
+          && (member.state() == State.DIVERGED || member.state() == State.DISPUTED)) {
+        doubted.add(member.id());
+      }
     }
+    divergences.mayServeWrongData(doubted, applier.applied());
   }
 
   /// Whether nothing spoke against a member's state until it could no longer be read.

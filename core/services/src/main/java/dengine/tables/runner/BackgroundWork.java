@@ -35,13 +35,20 @@ final class BackgroundWork {
   private final PendingRows rows;
   private final CatalogRows indexes;
   private final Drops drops;
+  private final MirrorLog mirror;
   private final SpaceAccount.Share space;
   private final StepSize stepSize = new StepSize();
 
-  BackgroundWork(PendingRows rows, CatalogRows indexes, Drops drops, SpaceAccount.Share space) {
+  BackgroundWork(
+      PendingRows rows,
+      CatalogRows indexes,
+      Drops drops,
+      MirrorLog mirror,
+      SpaceAccount.Share space) {
     this.rows = rows;
     this.indexes = indexes;
     this.drops = drops;
+    this.mirror = mirror;
     this.space = space;
   }
 
@@ -66,7 +73,7 @@ final class BackgroundWork {
     }
     int count = stepSize.take(rows.open, now, maxRows);
     if (index == null) {
-      drops.step(count);
+      drops.step(count, mirror.hasRecords());
     } else if (index.phase() instanceof StoredIndex.Building building) {
       build(index, building, count);
     } else {

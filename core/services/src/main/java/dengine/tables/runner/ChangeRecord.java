@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// as [RowBatch] has them.
 ///
 /// @param origin of the epoch, see [EventIds]. It tells apart two histories that share a revision
-/// @param generation changes when all mirrors must start over; negative once mirroring has ended
+/// @param generation rises when all mirrors must start over, and is at most the revision of its
+///     first record; negative once mirroring has ended
 /// @param total the [weight][#weightOf] of this record and all earlier ones
 /// @param time of day, in milliseconds
 /// @param stored the whole value

@@ -99,14 +99,17 @@ final class Drops {
   }
 
   /// Adds some deletions to the open batch. The indexes must be gone.
-  void step(int count) {
+  ///
+  /// @param hasChanges whether the [MirrorLog] still has records, which only it may delete
+  void step(int count, boolean hasChanges) {
     rows.open.commitEvenWithoutCalls();
     Write size = rows.layer.first(SIZES, Keys.endOf(SIZES));
     if (!schema.isDropping()) {
       deleteFrom(schema.droppingTables().getFirst(), count);
     } else if (size != null) {
       deleteFrom(new String(Keys.without(SIZES, size.key), StandardCharsets.UTF_8), count);
-    } else if (callers.evictAll(count)
+    } else if (!hasChanges
+        && callers.evictAll(count)
         && delete(new byte[] {0}, Keys.of(Keys.HEADER), count) == 0
         && delete(Keys.after(Keys.of(Keys.HEADER)), SCHEMA, count) == 0
         && delete(Keys.after(SCHEMA), new byte[] {(byte) 0xff}, count) == 0) {

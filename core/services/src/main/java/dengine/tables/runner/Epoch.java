@@ -129,10 +129,10 @@ final class Epoch<S, E> {
     }
     // Last, because nothing closes the share if the constructor fails.
     this.space = parts.space().open(service.name(), parts.host(), parts.capacities().feedBytes());
-    this.background = new BackgroundWork(rows, indexes, drops, space);
     long origin = EventIds.newOrigin(parts, id);
     this.feed = new FeedRows(rows, header, space, origin);
     this.mirror = new MirrorLog(rows, parts.host(), writer, drops, space, origin);
+    this.background = new BackgroundWork(rows, indexes, drops, mirror, space);
     this.bookkeeping = new BookkeepingRows(rows, space, service);
     this.admission = new Admission(space, header, feed, monitor, rows, keys, bookkeeping);
     this.due =
@@ -526,7 +526,7 @@ final class Epoch<S, E> {
     sequence++;
     callers.seal(id + sequence, space.keptResultBytes());
     boolean dropsMore = feed.seal();
-    mirror.seal(id + sequence, header.timeOfDay);
+    mirror.seal(header.timeOfDay);
     reportBookkeeping();
     header.check();
     rows.put(Keys.of(Keys.HEADER), header.encode());

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The store completes each record, see [RowBatch#CHANGES], so they bypass the pending rows: this
 /// class writes straight to the open batch, and reads only what has been applied.
-final class MirrorLog {
+public final class MirrorLog {
 
   /// Of the quota.
   private static final int MAX_SHARE = 8;
@@ -97,8 +97,23 @@ final class MirrorLog {
     return total - droppedTotal;
   }
 
+  /// Whether any record is stored or on its way to the store.
+  boolean hasRecords() {
+    return generation != 0;
+  }
+
   private boolean isWanted() {
     return declaredBytes > 0 && !drops.coversService() && (generation > 0 || host.permitsNewRows());
+  }
+
+  /// Whether a mirror may have read the current generation from a node with wrong data.
+  public static boolean isDoubted(RowReader rows, long doubtedIndex) {
+    ChangeRecord newest = doubtedIndex == 0 ? null : ChangeRecord.newest(rows);
+    return newest != null && isDoubted(newest.generation(), doubtedIndex);
+  }
+
+  private static boolean isDoubted(long generation, long doubtedIndex) {
+    return generation > 0 && generation <= doubtedIndex;
   }
 
   private long maxBytes() {
@@ -111,14 +126,13 @@ final class MirrorLog {
   /// @param mayGiveWay whether mirrors have had a moment to read the latest batch
   boolean needsBatch(boolean mayGiveWay) {
     return isWanted() != (generation > 0)
+        || isDoubted(generation, host.doubtedIndex())
         || floorGeneration != generation
         || (mayGiveWay && generation > 0 && bytes() > maxBytes());
   }
 
   /// Drops old records, and has the store record the open batch.
-  ///
-  /// @param order of that batch, which no other one has
-  void seal(long order, long timeOfDay) {
+  void seal(long timeOfDay) {
     boolean isWanted = isWanted();
     if (generation == 0 && !isWanted) {
       return;
@@ -127,9 +141,12 @@ final class MirrorLog {
     if (floorGeneration != generation || bytes() > limit) {
       var unused = drop(0, limit - Math.min(SLACK_BYTES, limit / 8));
     }
-    boolean startsOver = isWanted != (generation > 0) || (isWanted && outdatesCopies());
+    boolean startsOver =
+        isWanted != (generation > 0)
+            || (isWanted && (isDoubted(generation, host.doubtedIndex()) || outdatesCopies()));
     if (startsOver) {
-      generation = isWanted ? order : -order;
+      long next = Math.max(Math.abs(generation), host.appliedIndex()) + 1;
+      generation = isWanted ? next : -next;
     }
     long written = 0;
     for (Write write : rows.open.writes.subMap(ROWS, END_OF_ROWS).values()) {
@@ -187,18 +204,26 @@ final class MirrorLog {
 
   /// Whether an export shows an unchanged row differently after the open batch, or no longer.
   private boolean outdatesCopies() {
-    return !rows.open.writes.subMap(SCHEMA, Keys.endOf(SCHEMA)).isEmpty()
-        && !layoutOf(rows.layer).containsAll(layoutOf(rows.stored));
+    if (rows.open.writes.subMap(SCHEMA, Keys.endOf(SCHEMA)).isEmpty()) {
+      return false;
+    }
+    List<String> dropping = Schema.decode(rows.layer.get(SCHEMA)).droppingTables();
+    return !layoutOf(rows.layer, dropping).containsAll(layoutOf(rows.stored, dropping));
   }
 
   /// The facts that decide how rows are exported. A new table or enum constant only adds some.
-  private static Set<List<Object>> layoutOf(RowReader rows) {
+  ///
+  /// @param dropping a removed table among these is in no copy that can continue
+  private static Set<List<Object>> layoutOf(RowReader rows, List<String> dropping) {
     Set<List<Object>> facts = new HashSet<>();
     // The end of a drop counts too, or its deletions could be taken for those of a new table.
     Schema.decode(rows.get(SCHEMA)).droppingTables().forEach(it -> facts.add(List.of(it)));
     StoredTables tables = StoredTables.read(rows);
     for (StoredTable table : tables.all()) {
       String stored = table.storedName();
+      if (dropping.contains(stored) && tables.isRemoved(stored)) {
+        continue;
+      }
       facts.add(List.of(stored, table.name(), table.conversions(), tables.isRemoved(stored)));
       table
           .types()

@@ -30,6 +30,11 @@ public interface RunnerHost {
   /// An index that the node has applied.
   long appliedIndex();
 
+  /// See [dengine.engine.application.ServiceSupport#doubtedIndex].
+  default long doubtedIndex() {
+    return 0;
+  }
+
   /// The size and the quota of the node's store.
   Capacity capacity();
 

@@ -74,9 +74,11 @@ final class MirrorPage {
       startOver =
           Optional.of(
               "the changes after this position are no longer kept, because the mirror fell too far"
-                  + " behind, or after an erasure, a restore or a change of the tables");
+                  + " behind, or after an erasure, a restore, a change of the tables or the"
+                  + " discovery of a node with wrong data");
     } else if (found.generation() != newest.generation()) {
-      startOver = Optional.of("a release or a drop has changed the tables");
+      startOver =
+          Optional.of("a release or a drop has changed the tables, or a node had wrong data");
     } else if (from.check().isPresent() ? !isAt(found, from) : from.revision() > current) {
       startOver =
           Optional.of(

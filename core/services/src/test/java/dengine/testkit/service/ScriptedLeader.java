@@ -48,6 +48,9 @@ final class ScriptedLeader {
   boolean isFull;
   long batches;
 
+  /// Those of the next leader.
+  Capacities capacities = Capacities.STANDARD;
+
   /// Runs while a batch is on its way to the log.
   Runnable onProposal = () -> {};
 
@@ -77,7 +80,7 @@ final class ScriptedLeader {
             new Watchdog(),
             execution,
             host,
-            Capacities.STANDARD,
+            capacities,
             new SpaceAccount(),
             new IndexGate(service.state().indexes()),
             Editor.Factory.NONE);

@@ -150,13 +150,15 @@ public final class InputText extends Reader {
     }
     previous = next;
     if (next == 0) {
-      throw new IllegalArgumentException(notText()); // such as UTF-16 without a byte-order mark
+      // Such as UTF-16 without a byte-order mark.
+      throw new IllegalArgumentException(notText(", because it has a zero character"));
     }
     return next;
   }
 
-  private String notText() {
-    return "not valid " + charset() + " text; save the file as uncompressed UTF-8" + binaryAdvice;
+  private String notText(String why) {
+    return "not valid %s text%s; save the file as uncompressed UTF-8%s"
+        .formatted(charset(), why, binaryAdvice);
   }
 
   /// Unlike an `InputStreamReader`, this returns the text before an invalid byte first.
@@ -169,7 +171,7 @@ public final class InputText extends Reader {
         line += previous == '\n' ? 1 : 0;
         throw new IllegalArgumentException(
             result.isError()
-                ? notText()
+                ? notText("")
                 : "the input ends in the middle of a character; save it again");
       }
     }

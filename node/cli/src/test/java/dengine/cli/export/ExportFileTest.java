@@ -90,7 +90,7 @@ final class ExportFileTest {
     rejects("/a\n1\n", UTF_8, "'etcdctl get -w json'");
     rejects(B + "\r\ndengine: exported 1 key", UTF_8, "line 2: not JSON");
     rejects(B + "\n" + A + "\n" + B, ISO_8859_1, "line 2: not valid UTF-8");
-    rejects(B + "\n{\0", UTF_8, "line 2: not valid UTF-8");
+    rejects(B + "\n{\0", UTF_8, "line 2: not valid UTF-8 text, because it has a zero character");
     rejects("\uFEFF\0\0\0", UTF_16LE, "not valid UTF-32LE");
     rejects(B, UTF_16LE, "line 1: not valid UTF-8");
     rejects("\213\b", ISO_8859_1, "uncompressed UTF-8");

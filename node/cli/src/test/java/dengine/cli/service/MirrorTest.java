@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.Condition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -359,7 +360,36 @@ final class MirrorTest {
           .hasMessageContaining("book/tables/*");
       assertThatThrownBy(() -> ada.changes("", "title")).hasMessageContaining("tables/title");
       assertThatThrownBy(() -> ada.changes("12-x", "notes")).hasMessageContaining("malformed");
+      assertThatThrownBy(() -> ada.changes(null)).hasMessageContaining("pass \"\" to begin");
+      assertThatThrownBy(() -> book.changes(null)).hasMessageContaining("pass \"\" to begin");
     }
+  }
+
+  @Test
+  void theAuditLogHasEachStartReaderAndFailureButNotEachPage() throws IOException {
+    Path audit = directory.resolve("audit");
+    start("data", MIRRORED, "security.audit_file", audit.toString());
+
+    try (var remote = ReplicaClient.builder(post.address).deadline(LONG).connect()) {
+      book.submit(new Write(0, 1, "a"));
+      String position = remote.changes("").position();
+      for (int page = 0; page < 20; page++) {
+        book.submit(new Write(0, 1, "a" + page));
+        position = remote.changes(position).position();
+      }
+      var _ = remote.changes(position, "notes");
+      for (int twice = 0; twice < 2; twice++) {
+        var _ = remote.changes("", "title");
+        assertThatThrownBy(() -> remote.changes("x")).hasMessageContaining("malformed");
+      }
+    }
+
+    var lines = Files.readAllLines(audit).stream().filter(it -> it.contains("/ReadChanges"));
+    assertThat(lines.toList())
+        .hasSizeBetween(7, 12)
+        .satisfiesOnlyOnce(it -> assertThat(it).contains("notes"))
+        .haveExactly(2, new Condition<>(it -> it.contains("title"), "a start"))
+        .haveExactly(2, new Condition<>(it -> !it.endsWith("result=ok"), "a failure"));
   }
 
   @Test

@@ -45,12 +45,15 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private static final int LONGEST_SUBJECT = 2048;
 
   private final Caller caller;
+  private final RecentReads mirrors;
+  private volatile boolean continuesMirror;
   private volatile String subject = "-";
   private volatile String result = "ok";
 
-  AuditedCall(ServerCall<Q, R> call, Caller caller) {
+  AuditedCall(ServerCall<Q, R> call, Caller caller, RecentReads mirrors) {
     super(call);
     this.caller = caller;
+    this.mirrors = mirrors;
   }
 
   /// The context in which this call is handled.
@@ -96,6 +99,7 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       @Override
       public void onMessage(T request) {
         subject = subject(request);
+        continuesMirror = request instanceof ReadChangesRequest it && !it.getPosition().isEmpty();
         if (request instanceof PurgeRequest || request instanceof EraseFilesRequest) {
           write("started"); // the node may crash, or the caller may leave, before such a call ends
         }
@@ -106,17 +110,20 @@ public final class AuditedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
   @Override
   public void close(Status status, Metadata trailers) {
-    write(status.isOk() ? result : status.getCode().name());
+    if (!status.isOk()) {
+      write(status.getCode().name());
+    } else if (!continuesMirror || mirrors.isNew(caller, origin(), subject, System.nanoTime())) {
+      write(result);
+    }
     super.close(status, trailers);
   }
 
+  private String origin() {
+    return RemoteAddressInterceptor.host(getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+  }
+
   private void write(String outcome) {
-    AuditLog.write(
-        caller,
-        RemoteAddressInterceptor.host(getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
-        getMethodDescriptor().getFullMethodName(),
-        subject,
-        outcome);
+    AuditLog.write(caller, origin(), getMethodDescriptor().getFullMethodName(), subject, outcome);
   }
 
   /// Whom or what the request is about, without passwords. Other requests may hold values.

@@ -62,6 +62,7 @@ public final class CallerInterceptor implements ServerInterceptor {
   private final @Nullable CallerAware engine;
   private final ConnectionTrust trust;
   private final AtomicBoolean hasWarned = new AtomicBoolean();
+  private final RecentReads mirrors = new RecentReads();
 
   /// @param engine null for a state machine without users
   public CallerInterceptor(@Nullable CallerAware engine, ConnectionTrust trust) {
@@ -120,7 +121,8 @@ public final class CallerInterceptor implements ServerInterceptor {
       return rejectAnonymous(call);
     }
     if (AuditLog.isOn()) {
-      AuditedCall<Q, R> audited = new AuditedCall<>(call, caller(headers, session, rules()));
+      AuditedCall<Q, R> audited =
+          new AuditedCall<>(call, caller(headers, session, rules()), mirrors);
       return Contexts.interceptCall(
           audited.context(), audited, headers, (one, its) -> intercept(one, its, next));
     }

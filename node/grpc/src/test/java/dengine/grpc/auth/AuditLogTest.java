@@ -64,6 +64,21 @@ final class AuditLogTest {
   }
 
   @Test
+  void eachMirrorHasALineInEachMinuteEvenIfItCannotBeRemembered() {
+    RecentReads reads = new RecentReads();
+    long minute = 60_000_000_000L;
+    String huge = "x".repeat(1 << 20);
+
+    assertThat(reads.isNew(ADA, "here", "orders", 0)).isTrue();
+    assertThat(reads.isNew(ADA, "here", "orders", minute - 1)).isFalse();
+    assertThat(reads.isNew(ADA, "there", "orders", minute - 1)).isTrue();
+    assertThat(reads.isNew(new Caller("bob", 1), "here", "orders", minute - 1)).isTrue();
+    assertThat(reads.isNew(ADA, "here", "orders", minute)).isTrue();
+    assertThat(reads.isNew(ADA, "here", huge, minute)).isTrue();
+    assertThat(reads.isNew(ADA, "here", huge, minute)).isTrue();
+  }
+
+  @Test
   void aUserNameCannotForgeOtherFields() {
     AuditLog.write(new Caller("ann from=elsewhere", 1), "here", "Put", "-", "ok");
 

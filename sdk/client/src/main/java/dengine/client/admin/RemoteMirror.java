@@ -8,6 +8,7 @@ import dengine.proto.v1.ServiceToolsGrpc;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +22,7 @@ public record RemoteMirror(AdminRouting servers, String service, Duration deadli
 
   /// See `ServiceClient.changes`.
   public ChangePage changes(String position, List<String> tables) {
+    Objects.requireNonNull(position, "the position is null; pass \"\" to begin");
     var request =
         ReadChangesRequest.newBuilder()
             .setService(service)

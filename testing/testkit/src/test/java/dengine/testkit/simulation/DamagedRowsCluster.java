@@ -2,12 +2,14 @@ package dengine.testkit.simulation;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dengine.api.service.ChangePage;
 import dengine.api.service.Command;
 import dengine.api.service.Query;
 import dengine.api.service.Subscription;
 import dengine.embedded.EmbeddedEngine;
 import dengine.embedded.EmbeddedService;
 import dengine.embedded.EngineConfig;
+import dengine.embedded.EngineTables;
 import dengine.embedded.MemberAddress;
 import dengine.engine.Completion;
 import dengine.engine.Node;
@@ -20,6 +22,7 @@ import dengine.machine.Table;
 import dengine.tables.Tuning;
 import dengine.tables.call.Capacities;
 import dengine.tables.runner.RunnerHost;
+import dengine.tables.tools.Mirrors;
 import dengine.testkit.simulation.machine.SimulatedMachine;
 import dengine.testkit.simulation.machine.SystemUnderTest;
 import dengine.testkit.simulation.workload.ForwardingHost;
@@ -29,6 +32,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -38,12 +42,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// Runs a service with tables on nodes whose rows can be damaged.
 final class DamagedRowsCluster extends ScriptedCluster {
   static final String ACCOUNT = "lovelace";
 
-  /// The amount of an event that a [#misapplying] node has stored instead of [#MISAPPLIED].
+  /// The amount that a [#misapplying] node has stored instead of [#MISAPPLIED].
   static final long WRONG = 666_666;
 
   static final long MISAPPLIED = 777_777;
@@ -78,7 +83,8 @@ final class DamagedRowsCluster extends ScriptedCluster {
                 context.publish(new Paid(pay.amount));
                 return bank.accounts.get(ACCOUNT).orElseThrow();
               })
-          .query(Balance.class, (bank, query) -> bank.accounts.get(ACCOUNT).orElse(0L));
+          .query(Balance.class, (bank, query) -> bank.accounts.get(ACCOUNT).orElse(0L))
+          .mirrored();
 
   private record Running(EmbeddedEngine engine, KvStore store)
       implements SystemUnderTest.RunningNode {
@@ -106,9 +112,10 @@ final class DamagedRowsCluster extends ScriptedCluster {
   final List<Long> acknowledged = new ArrayList<>();
   final List<Long> consumed = new ArrayList<>();
 
-  /// The node that stores a wrong event, with a valid checksum.
+  /// The node that stores a wrong event or balance, with a valid checksum.
   int misapplying;
 
+  private boolean runsService = true;
   private final Bug bug;
   private final Map<Integer, Running> latest = new TreeMap<>();
   private long highestPosition;
@@ -128,11 +135,11 @@ final class DamagedRowsCluster extends ScriptedCluster {
             .withClusterId(SimulatedMachine.CLUSTER)
             .withRaft(simulated.parameters().raft());
     KvStore store = new KvStore(config.limits());
+    var builder = EmbeddedEngine.builder(config);
     EmbeddedEngine engine =
-        EmbeddedEngine.builder(config)
-            .service(SERVICE)
+        (runsService ? builder.service(SERVICE) : builder)
             .store(unreliable(parts.id(), store))
-            .tuning(new Tuning(Capacities.STANDARD, BuggyHost::new))
+            .tuning(new Tuning(Capacities.STANDARD, it -> bug == Bug.NONE ? it : new BuggyHost(it)))
             .openStorage(parts.storage())
             .transport(parts.transport())
             .clock(parts.process())
@@ -140,7 +147,9 @@ final class DamagedRowsCluster extends ScriptedCluster {
             .random(random)
             .addedByOthers()
             .start();
-    engine.service(SERVICE).consume(CONSUMER, event -> consumed.add(event.value().paid));
+    if (runsService) {
+      engine.service(SERVICE).consume(CONSUMER, event -> consumed.add(event.value().paid));
+    }
     latest.put(parts.id(), new Running(engine, store));
     return latest.get(parts.id());
   }
@@ -150,18 +159,18 @@ final class DamagedRowsCluster extends ScriptedCluster {
         KeyValueStore.class,
         (proxy, method, arguments) ->
             id == misapplying && method.getName().equals("apply")
-                ? invoke(method, store, withWrongEvent((Batch) arguments[0]))
+                ? invoke(method, store, withWrongAmount((Batch) arguments[0]))
                 : invoke(method, store, arguments));
   }
 
-  private static Batch withWrongEvent(Batch batch) {
+  private static Batch withWrongAmount(Batch batch) {
     return proxy(
         Batch.class,
         (proxy, method, arguments) -> {
           Object result = invoke(method, batch, arguments);
           return result instanceof byte[] command
               ? new String(command, ISO_8859_1)
-                  .replace("\"paid\":" + MISAPPLIED, "\"paid\":" + WRONG)
+                  .replace(Long.toString(MISAPPLIED), Long.toString(WRONG))
                   .getBytes(ISO_8859_1)
               : result;
         });
@@ -231,9 +240,36 @@ final class DamagedRowsCluster extends ScriptedCluster {
   /// Starts a call on a node, and waits for its end.
   <T> CompletableFuture<T> call(
       int id, Function<EmbeddedService<Bank, Paid>, CompletableFuture<T>> call) {
-    List<CompletableFuture<T>> started = new ArrayList<>();
     var service = latest.get(id).engine.service(SERVICE);
-    machine(id).run(machine(id).process(), () -> started.add(call.apply(service)));
+    return on(id, () -> call.apply(service));
+  }
+
+  void restartWithoutService() {
+    runsService = false;
+    simulated.ids().forEach(id -> machine(id).crash());
+    simulated.ids().forEach(id -> machine(id).start());
+    run(3000);
+    elect(1);
+  }
+
+  /// Makes a node's state differ from the others'.
+  void misapplyKey(int id) {
+    misapplying = id;
+    on(1, () -> latest.get(1).engine.client().async().put("key", "" + MISAPPLIED)).join();
+    run(100);
+    misapplying = 0;
+  }
+
+  /// Reads the next page of a mirror.
+  ChangePage changes(int id, String position) {
+    var request = new Mirrors.Request(position, List.of(), table -> {}, Duration.ZERO, 1 << 20);
+    var bank = EngineTables.stored(latest.get(id).engine, SERVICE.name());
+    return on(id, () -> bank.changes(request, Duration.ofSeconds(5))).join();
+  }
+
+  private <T> CompletableFuture<T> on(int id, Supplier<CompletableFuture<T>> call) {
+    List<CompletableFuture<T>> started = new ArrayList<>();
+    machine(id).run(machine(id).process(), () -> started.add(call.get()));
     await(() -> !started.isEmpty() && started.getFirst().isDone());
     return started.getFirst();
   }

@@ -4,13 +4,17 @@ import static dengine.testkit.simulation.DamagedRowsCluster.MISAPPLIED;
 import static dengine.testkit.simulation.DamagedRowsCluster.WRONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
+import dengine.api.service.ChangePage;
 import dengine.api.service.Subscription;
+import dengine.engine.ReplicaStatus.State;
 import dengine.fixtures.TestSeed;
 import dengine.testkit.simulation.DamagedRowsCluster.Balance;
 import dengine.testkit.simulation.DamagedRowsCluster.Bug;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,6 +58,7 @@ final class DamagedRowsSimulationTest {
     cluster.pay(2, OPENING);
     cluster.run(cluster.random.nextInt(3000));
     cluster.pay(2, 3);
+    String mirrored = cluster.changes(1, "").position();
     cluster.flipBit(1, text);
 
     long balance = cluster.pay(2, 1);
@@ -69,6 +74,7 @@ final class DamagedRowsSimulationTest {
     assertThat(cluster.consumed).containsAll(cluster.acknowledged);
     assertThat(heard).isEqualTo(cluster.acknowledged);
     assertThat(onLeader.ended()).isNotDone();
+    assertThat(cluster.changes(2, mirrored).startOver()).as("nothing wrong was served").isEmpty();
   }
 
   @ParameterizedTest
@@ -91,6 +97,66 @@ final class DamagedRowsSimulationTest {
   @MethodSource("seeds")
   void aRepairSkipsNoEvents(long seed) {
     repairLeader(new DamagedRowsCluster(seed, Bug.NONE));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aMirrorThatHasReadFromAWrongLeaderStartsOverOnce(long seed) {
+    mirrorFrom(1, new DamagedRowsCluster(seed, Bug.NONE));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aMirrorThatHasReadFromAWrongFollowerStartsOverOnce(long seed) {
+    mirrorFrom(3, new DamagedRowsCluster(seed, Bug.NONE));
+  }
+
+  private static void mirrorFrom(int wrong, DamagedRowsCluster cluster) {
+    cluster.run(3000);
+    cluster.misapplying = wrong;
+    cluster.pay(wrong, MISAPPLIED);
+    cluster.misapplying = 0;
+    List<ChangePage> pages = new ArrayList<>(List.of(cluster.changes(wrong, "")));
+    // The node serves for a while after the others have outvoted it.
+    try {
+      while (cluster.repairs(wrong) == 0) {
+        pages.add(cluster.changes(wrong, pages.getLast().position()));
+      }
+    } catch (CompletionException outOfService) {
+      cluster.await(() -> cluster.repairs(wrong) > 0);
+    }
+    for (int id = 1; id <= 3; id++) {
+      cluster.run(3000);
+      cluster.elect(id);
+      cluster.run(2000);
+      pages.add(cluster.changes(id, pages.getLast().position()));
+    }
+
+    assertThat(pages.stream().flatMap(page -> page.rows().stream()))
+        .extracting(row -> Long.parseLong(row.value().orElseThrow()))
+        .containsExactly(WRONG, MISAPPLIED);
+    assertThat(pages.stream().flatMap(page -> page.startOver().stream()))
+        .hasSize(2)
+        .last(STRING)
+        .contains("wrong data");
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aMirrorStartsOverEvenIfTheWrongNodeDiesAndNoNodeRunsTheService(long seed) {
+    var cluster = new DamagedRowsCluster(seed, Bug.NONE);
+    cluster.pay(1, OPENING);
+    cluster.run(3000);
+    cluster.restartWithoutService();
+    cluster.misapplyKey(3);
+    String position = cluster.changes(3, "").position();
+    cluster.await(
+        () -> cluster.node(1).replicas().member(3).orElseThrow().state() == State.DIVERGED);
+
+    cluster.machine(3).crash();
+    cluster.run(15_000);
+
+    assertThat(cluster.changes(2, position).startOver()).isPresent();
   }
 
   @Test

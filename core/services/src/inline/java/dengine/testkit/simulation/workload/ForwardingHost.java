@@ -47,6 +47,11 @@ public abstract class ForwardingHost implements RunnerHost {
   }
 
   @Override
+  public long doubtedIndex() {
+    return node.doubtedIndex();
+  }
+
+  @Override
   public Capacity capacity() {
     return node.capacity();
   }
