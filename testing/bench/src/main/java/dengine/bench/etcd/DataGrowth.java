@@ -59,16 +59,22 @@ final class DataGrowth {
     clusters.inTurns(cluster -> report(cluster, "after the puts"));
   }
 
-  /// Overwrites random keys until our side has written as much as all the data. That is the
-  /// interval between two snapshots of the in-memory store, so the slots include a whole one.
-  ///
+  /// Overwrites random keys. The in-memory store writes as much as all the data, which is the
+  /// interval between two of its snapshots. RocksDB runs with a warm and with a cold page cache.
+  void cycle(SustainedPuts sustained, boolean isInMemory) throws Exception {
+    overwrite(sustained, isInMemory ? keys : 0, false);
+    if (!isInMemory) {
+      overwrite(sustained, 0, true);
+    }
+  }
+
   /// @param cold whether the nodes' files are evicted from the page cache before each slot
-  void cycle(SustainedPuts sustained, boolean cold) throws Exception {
+  private void overwrite(SustainedPuts sustained, int minPuts, boolean cold) throws Exception {
     String name = "sustained put in " + keys / Dataset.KEYS_PER_MB + " MB, 100 in flight";
     sustained.compare(
         clusters,
         cold ? name + ", cold" : name,
-        keys,
+        minPuts,
         cluster -> {
           if (cold) {
             cluster.evictFiles();

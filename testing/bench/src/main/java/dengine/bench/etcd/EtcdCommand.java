@@ -165,9 +165,6 @@ public final class EtcdCommand implements Callable<Integer> {
   @Option(names = "--native-client", description = "`failover` writes through GrpcClient.")
   boolean nativeClient;
 
-  @Option(names = "--cold", description = "`cycle` evicts the nodes' files before each slot.")
-  boolean cold;
-
   /// For picocli.
   public EtcdCommand() {}
 
@@ -245,7 +242,7 @@ public final class EtcdCommand implements Callable<Integer> {
       }
       System.out.println(clusters.heading());
       for (Work each : kinds) {
-        measure(each, clusters);
+        measure(each, store, clusters);
       }
     }
     // After a failure the logs stay.
@@ -270,7 +267,7 @@ public final class EtcdCommand implements Callable<Integer> {
     }
   }
 
-  private void measure(Work kind, ClusterPair clusters) throws Exception {
+  private void measure(Work kind, String store, ClusterPair clusters) throws Exception {
     switch (kind) {
       case PUT -> atLeader(clusters, "put", EtcdCalls::put, 1000, 100, 1);
       case GET -> atLeader(clusters, "get", EtcdCalls::get, 1000, 100, 1);
@@ -289,7 +286,7 @@ public final class EtcdCommand implements Callable<Integer> {
       case CYCLE -> {
         DataGrowth growth = growth(clusters, Dataset.ASCENDING);
         growth.growTo(Collections.max(sizes), Duration.ZERO);
-        growth.cycle(sustained, cold);
+        growth.cycle(sustained, store.equals("memory"));
       }
       case GROWTH -> data(clusters, List.of(largestSize / 10, largestSize));
       case TLS -> throw new IllegalArgumentException("TLS starts its own clusters");

@@ -86,10 +86,7 @@ final class Jvms implements AutoCloseable {
                 "-Xmx3g",
                 "-XX:+UseCompactObjectHeaders",
                 "-XX:-UseDynamicNumberOfCompilerThreads"));
-    if (Runtime.getRuntime().availableProcessors() <= 4) {
-      // As in bin/dengine, less inlining shortens the warm-up.
-      options.addAll(List.of("-XX:FreqInlineSize=50", "-XX:InlineSmallCode=500"));
-    }
+    options.addAll(LoadProcess.INLINING);
     extra.forEach(option -> options.add(option.replace("{name}", label)));
     options.addAll(List.of("-cp", classPath + System.getProperty("java.class.path")));
     ChildProcess process =

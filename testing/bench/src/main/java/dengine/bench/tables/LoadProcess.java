@@ -26,6 +26,12 @@ public record LoadProcess(ChildProcess process) implements AutoCloseable {
 
   static final Duration PATIENCE = Duration.ofHours(1);
 
+  /// As in `bin/dengine`, less inlining shortens the warm-up on few CPUs.
+  public static final List<String> INLINING =
+      Runtime.getRuntime().availableProcessors() <= 4
+          ? List.of("-XX:FreqInlineSize=50", "-XX:InlineSmallCode=500")
+          : List.of();
+
   /// One run of a load.
   record Slot(Sample sample, double longestMillis, double seconds) {}
 
@@ -47,6 +53,7 @@ public record LoadProcess(ChildProcess process) implements AutoCloseable {
                 "-cp",
                 classPath + System.getProperty("java.class.path"),
                 main.getName()));
+    command.addAll(1, INLINING);
     command.addAll(List.of(arguments));
     return new LoadProcess(Launcher.program(command).inheritErrors().start());
   }
