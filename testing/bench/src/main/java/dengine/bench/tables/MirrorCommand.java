@@ -73,10 +73,11 @@ public final class MirrorCommand implements Callable<Integer> {
               .add("with a mirror", bank.load("leader", inFlight, options.keys()))
               .run(options));
     }
-    var _ = probe(bank, mirror, options.warmUp());
+    var _ = probe(bank, mirror, options.warmUp().dividedBy(3));
     String[] delays = probe(bank, mirror, options.measuredTime());
     report.add("from sending a command to the mirror, median", Double.parseDouble(delays[0]), "ms");
     report.add("from sending a command to the mirror, p99", Double.parseDouble(delays[1]), "ms");
+    report.add("from sending a command to its response, p99", Double.parseDouble(delays[2]), "ms");
   }
 
   private String[] probe(LoadProcess bank, LoadProcess mirror, Duration time) {

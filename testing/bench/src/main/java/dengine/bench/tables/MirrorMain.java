@@ -35,6 +35,7 @@ public final class MirrorMain {
   private final Map<Integer, Long> probes = new ConcurrentHashMap<>();
 
   private final Histogram delays = new ConcurrentHistogram(3);
+  private final Histogram responses = new ConcurrentHistogram(3);
   private int nextProbe;
 
   private MirrorMain(String[] arguments) {
@@ -54,12 +55,17 @@ public final class MirrorMain {
       case "probe" -> probe(Duration.ofMillis(Long.parseLong(order[1])));
       case "delays" -> {
         String millis =
-            delays.getValueAtPercentile(50) / 1e6 + " " + delays.getValueAtPercentile(99) / 1e6;
+            "%s %s %s".formatted(millis(delays, 50), millis(delays, 99), millis(responses, 99));
         delays.reset();
+        responses.reset();
         yield millis;
       }
       default -> throw new IllegalArgumentException("unknown order " + order[0]);
     };
+  }
+
+  private static double millis(Histogram nanos, int percentile) {
+    return nanos.getValueAtPercentile(percentile) / 1e6;
   }
 
   /// Returns once the copy is complete, and keeps following.
@@ -119,8 +125,11 @@ public final class MirrorMain {
     long end = System.nanoTime() + time.toNanos();
     while (System.nanoTime() < end || !probes.isEmpty()) {
       if (System.nanoTime() < end) {
-        probes.put(nextProbe, System.nanoTime());
-        var _ = bank.submitAsync(new Accounts.Open(nextProbe++, 1));
+        long sent = System.nanoTime();
+        probes.put(nextProbe, sent);
+        var _ =
+            bank.submitAsync(new Accounts.Open(nextProbe++, 1))
+                .thenRun(() -> responses.recordValue(System.nanoTime() - sent));
       } else if (System.nanoTime() - end > TimeUnit.MINUTES.toNanos(1)) {
         throw new IllegalStateException(probes.size() + " changes have not arrived");
       }
