@@ -224,6 +224,16 @@ final class IndexReleasesTest {
   }
 
   @Test
+  void valuesThatConflictAfterARollbackHoldBackTheRewritingRelease() {
+    var index = BY_EMAIL.rewritingRows();
+    var rolledBack = withUsers(1).deploy(WithLowered.class, index).deploy(First.class);
+    rolledBack.run(it -> it.users.put(1L, new User("U0")));
+
+    assertThatThrownBy(() -> rolledBack.deploy(WithLowered.class, index))
+        .hasMessageContaining("rows 0 and 1");
+  }
+
+  @Test
   void aRewritingReleaseThatFailsChangesNoRowAndLeavesNothingForTheNextOne() {
     var first = withMixedCase();
 

@@ -201,11 +201,7 @@ final class Deployer {
       cluster.restart(canary, release);
     }
     Optional<String> objection = verdict(canary, release);
-    if (objection.isPresent()
-        && refusals.isEmpty()
-        && release.has(Part.TIDY)
-        && !model.jobs.hasRun(Part.TIDY)) {
-      // Its job can only remove the duplicates once it leads.
+    if (objection.isPresent() && refusals.isEmpty() && mayPassOnceItLeads(release, before)) {
       LifeCluster.IDS.forEach(id -> moveTo(id, release));
       objection = verdict(canary, release);
     }
@@ -222,6 +218,13 @@ final class Deployer {
         () -> release + " is refused, but has changed the stored schema");
     callers.isQuiet = wasQuiet;
     return objection;
+  }
+
+  /// A tester always lets the release lead. Only then can its job remove duplicates, and only then
+  /// does it keep an index that an aborted rollout has left with substitutes that now conflict.
+  private boolean mayPassOnceItLeads(Release release, Rehearsal before) {
+    return (release.has(Part.TIDY) && !model.jobs.hasRun(Part.TIDY))
+        || (model.hasDuplicates() && before.hasSubstitutes());
   }
 
   private void compareWithTester(Release release, Optional<String> objection, Rehearsal before) {

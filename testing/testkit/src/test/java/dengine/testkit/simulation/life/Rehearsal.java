@@ -6,6 +6,7 @@ import dengine.api.service.UniqueIndexException;
 import dengine.engine.spi.StorageException;
 import dengine.kv.rows.RowBatch;
 import dengine.kv.rows.RowBatch.Write;
+import dengine.tables.index.IndexCatalog;
 import dengine.tables.runner.Header;
 import dengine.tables.transaction.Keys;
 import dengine.testkit.service.CopiedTesters;
@@ -21,6 +22,7 @@ final class Rehearsal {
   private final Release running;
   private final Instant now;
   private final List<Write> rows = new ArrayList<>();
+  private final IndexCatalog catalog;
 
   /// Copies the service from a node.
   Rehearsal(LifeCluster.Member member) {
@@ -28,6 +30,7 @@ final class Rehearsal {
     this.now =
         Instant.ofEpochMilli(
             member.node().services().timeOfDay().orElse(member.node().clock().wallMillis()));
+    this.catalog = member.stored(it -> IndexCatalog.decode(it.get(Keys.of(Keys.CATALOG))));
     var unused =
         member.stored(
             stored -> {
@@ -47,6 +50,11 @@ final class Rehearsal {
   /// Whether the other copy has the same schema, and the same history of releases.
   boolean hasSchemaOf(Rehearsal other) {
     return schema().equals(other.schema());
+  }
+
+  /// Whether a ready index has values of a release that has not yet rewritten its rows.
+  boolean hasSubstitutes() {
+    return catalog.indexes().stream().anyMatch(it -> it.isReady() && it.hasSubstitutes());
   }
 
   private List<ByteString> schema() {
