@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dengine.cli.context.GrpcConnector;
 import dengine.embedded.EmbeddedEngine;
+import dengine.engine.file.PortableFiles;
 import dengine.fixtures.TestPorts;
 import dengine.server.StandaloneEngine;
 import dengine.server.config.ServerConfig;
@@ -13,6 +14,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,6 +70,46 @@ final class NodeWarningsTest {
                   status("json").matches("(?s).*\"continues_backup\":true[^}]*\"failure\":null.*"));
       assertThat(status("table")).contains("Node 1: archived up to ", backups + "/log-node1-");
     }
+  }
+
+  @Test
+  void afterTheArchiveIsDeletedTheReportedBackupAndMomentCanBeReplayed() throws IOException {
+    var config =
+        config()
+            .set("backup.directory", directory.resolve("copies").toString())
+            .set("backup.continuous", "true");
+    try (var server = StandaloneEngine.start(config.build())) {
+      await().atMost(LONG).until(() -> status("json").contains("\"continues_backup\":true"));
+      server.engine().client().withDeadline(LONG).put("k", "before");
+
+      PortableFiles.deleteTree(Path.of(field("directory")));
+
+      await().atMost(LONG).until(() -> field("last_file").endsWith("-gap.snap"));
+      server.engine().client().withDeadline(LONG).put("k", "after");
+      await().atMost(LONG).until(() -> !field("unbroken_since").isEmpty());
+      String backup = field("last_file");
+      for (String moment : new String[] {field("unbroken_since"), "latest"}) {
+        Path output = directory.resolve(moment.substring(0, 4) + ".snap");
+        shell.run("snapshot", "replay", backup, "--until", moment, output.toString());
+        assertThat(output).as(shell.err).exists();
+      }
+      await().atMost(LONG).until(() -> changes(backup).contains("after"));
+      assertThat(status("table"))
+          .contains(
+              "files of the archive were found deleted or moved at ",
+              "Node 1: oldest moment that can be restored: " + field("oldest_moment"));
+    }
+  }
+
+  private String changes(String backup) {
+    shell.run("snapshot", "changes", backup);
+    return shell.out;
+  }
+
+  /// A string in the status; empty if it is null.
+  private String field(String name) {
+    Matcher value = Pattern.compile("\"" + name + "\":\"([^\"]*)").matcher(status("json"));
+    return value.find() ? value.group(1) : "";
   }
 
   @Test

@@ -17,6 +17,7 @@ import dengine.grpc.peer.MachineKind;
 import dengine.kv.access.CallerAware;
 import dengine.proto.v1.ArchiveStatus;
 import dengine.proto.v1.ServiceStatus;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -300,15 +301,19 @@ record ClusterStatus(
         "interval_ms", backup.interval().toMillis(),
         "last_file", backup.lastFile().orElse(null),
         "age_ms", backup.lastFile().map(_ -> backup.age().toMillis()).orElse(null),
+        "oldest_moment", backup.oldest().map(Instant::toString).orElse(null),
         "problem", backup.problem().orElse(null),
-        "archive", backup.archive().map(ClusterStatus::archiveJson).orElse(null));
+        "archive",
+            backup.archive().map(it -> archiveJson(it, backup.unbrokenSince())).orElse(null));
   }
 
-  private static Map<String, @Nullable Object> archiveJson(ArchiveStatus archive) {
+  private static Map<String, @Nullable Object> archiveJson(
+      ArchiveStatus archive, Optional<Instant> unbrokenSince) {
     return Json.object(
         "directory", archive.getDirectory(),
         "continues_backup", archive.getContinuesBackup(),
         "age_ms", archive.getAgeMs(),
+        "unbroken_since", unbrokenSince.map(Instant::toString).orElse(null),
         "gaps", archive.getGaps(),
         "backup_missing", archive.getBackupMissing(),
         "failure", archive.getFailure().isEmpty() ? null : archive.getFailure());

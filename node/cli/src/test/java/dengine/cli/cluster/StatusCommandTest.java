@@ -234,6 +234,8 @@ final class StatusCommandTest {
             Optional.of("a.snap"),
             Duration.ZERO,
             Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     shell.reports.set(0, follower(List.of(), Optional.of(hourly)));
     shell.run("status");

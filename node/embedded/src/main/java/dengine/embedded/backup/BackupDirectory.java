@@ -128,7 +128,7 @@ record BackupDirectory(Path path, String owner) {
     return newestFirst().stream().filter(time -> !time.isAfter(now) && isIntact(time)).findFirst();
   }
 
-  private boolean isIntact(Instant time) {
+  boolean isIntact(Instant time) {
     try {
       verify(file(time));
       return true;
@@ -244,7 +244,8 @@ record BackupDirectory(Path path, String owner) {
     }
   }
 
-  private List<Instant> newestFirst() throws IOException {
+  /// The times in the names of the backups of this kind.
+  List<Instant> newestFirst() throws IOException {
     if (Files.notExists(path)) {
       return List.of();
     }

@@ -12,7 +12,7 @@ import java.util.function.ToLongFunction;
 /// @param freeBytes returns the free space of a directory
 /// @param isSameDisk whether two directories use the same free space
 /// @param gapInterval the shortest time between two backups after gaps, and the time between two
-///     searches for deleted files of the archive
+///     surveys of the archive
 /// @param maxWait how long a stop, an erasure or a backup waits for a thread whose disk may hang
 record BackupOptions(
     Disk archiveDisk,

@@ -3,6 +3,7 @@ package dengine.embedded.backup;
 import dengine.api.log.SafeLogger;
 import dengine.embedded.backup.archive.Archive;
 import dengine.embedded.backup.archive.ArchiveFile;
+import dengine.embedded.backup.archive.ArchiveTail;
 import dengine.embedded.backup.archive.LogArchiver;
 import dengine.embedded.backup.archive.Mark;
 import dengine.embedded.backup.archive.ReplayPlan;
@@ -10,19 +11,19 @@ import dengine.embedded.backup.archive.Series;
 import dengine.engine.Node;
 import dengine.proto.v1.ArchiveStatus;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Tracks whether the archive continues the node's newest backup, without which it is of no use.
+/// Tracks whether the archive continues the node's newest backup, without which it is of no use,
+/// and how far back it has no gap.
 ///
 /// The thread `dengine-backup` owns it; any thread may read the [#status].
 final class ContinuousBackup {
@@ -31,14 +32,26 @@ final class ContinuousBackup {
   /// @param nanos when it was begun, on the monotonic clock
   /// @param isOwn whether this process has taken it
   private record Base(SavedBackup backup, long nanos, boolean isOwn) {
-    boolean needs(ArchiveFile file) {
-      return file.lastIndex() >= backup.index() && file.time().isAfter(backup.begun());
+    boolean needs(Path file) {
+      return ArchiveFile.parse(String.valueOf(file.getFileName()))
+          .filter(it -> it.lastIndex() >= backup.index() && it.time().isAfter(backup.begun()))
+          .isPresent();
     }
 
     boolean isContinuedBy(Series series) {
       return backup.index() >= series.firstIndex() && (isOwn || !backup.predates(series));
     }
   }
+
+  /// The oldest backup from which a replay reaches the end of the archive.
+  ///
+  /// @param since the first moment to which it can be replayed
+  private record Unbroken(Path backup, Series series, Instant since) {}
+
+  /// What the archiver was doing at a survey. A change calls for another one.
+  ///
+  /// @param file its last file, but only while the mark that dates a backup is awaited
+  private record Seen(@Nullable Series series, boolean isFailing, @Nullable ArchiveFile file) {}
 
   private final Node node;
   private final Archive archive;
@@ -62,10 +75,13 @@ final class ContinuousBackup {
   /// Whether a file after the newest backup is missing or corrupt.
   private volatile boolean lacksFiles;
 
-  /// The files after the newest backup that were published, or that a search has found.
-  private Set<ArchiveFile> neededFiles = new HashSet<>();
+  /// When the newest backup was begun after which a file was found missing or corrupt.
+  private Instant lastCutOff = Instant.MIN;
 
-  private long nextSearch = startNanos;
+  private final ArchiveTail tail;
+  private volatile Optional<Unbroken> unbroken = Optional.empty();
+  private @Nullable Seen seen;
+  private long nextSurvey = startNanos;
   private long nextGapBackup = startNanos;
   private long nextReplacement = startNanos;
 
@@ -77,6 +93,7 @@ final class ContinuousBackup {
     this.options = space.options();
     this.space = space;
     this.lock = lock;
+    this.tail = new ArchiveTail(archive);
     this.thread = new ArchiveThread(node, archive, this::requirePermission, lock, options);
   }
 
@@ -97,7 +114,7 @@ final class ContinuousBackup {
 
   /// Records that the directory has no intact backup.
   void foundNone() {
-    noteLoss();
+    hasLostBackup |= newest != null;
     newest = null;
     restorableNanos = startNanos;
   }
@@ -111,35 +128,21 @@ final class ContinuousBackup {
     if (before != null && before.backup.file().equals(backup.file()) && !hasAppeared) {
       return;
     }
-    if (hasAppeared) {
-      hasLostBackup = false;
-    } else {
-      noteLoss();
-    }
+    hasLostBackup = !hasAppeared && (hasLostBackup || before != null);
+    lastCutOff = hasAppeared ? Instant.MIN : lastCutOff;
+    lacksFiles = true; // until the opposite has been verified
     ReplayPlan plan = backup.planToLatest(archive);
-    lacksFiles = false;
     isGapCounted = false;
-    neededFiles = new HashSet<>();
     if (archive.files().stream().anyMatch(file -> nanosAt(file.time()) - startNanos < 0)) {
-      plan.obstacle().ifPresent(this::foundGap);
+      plan.obstacle().ifPresent(why -> foundGap(backup, why));
     } else {
       // Continuous backup has just been turned on, so it needs a backup, but has had no gap.
-      lacksFiles = plan.obstacle().isPresent();
-      isGapCounted = lacksFiles || before == null;
+      isGapCounted = plan.obstacle().isPresent() || before == null;
     }
     Optional<Instant> marked = plan.mark().map(Mark::time).filter(Instant.now()::isAfter);
     restorableNanos = nanosAt(marked.filter(backup.begun()::isBefore).orElse(backup.begun()));
     newest = new Base(backup, nanosAt(backup.begun()), false);
-  }
-
-  private void noteLoss() {
-    Base base = newest;
-    if (base != null) {
-      hasLostBackup = true;
-      LOG.log(
-          Level.WARNING,
-          "event=backup-missing node=%s file=\"%s\"".formatted(node.id(), base.backup.file()));
-    }
+    lacksFiles = plan.obstacle().isPresent();
   }
 
   /// Postpones the next extra backup after one that is in the directory, also across a restart.
@@ -160,7 +163,6 @@ final class ContinuousBackup {
     isGapCounted = false;
     restorableNanos = nanos;
     newest = new Base(backup, nanos, true);
-    neededFiles = new HashSet<>();
     lacksFiles = false;
   }
 
@@ -171,7 +173,6 @@ final class ContinuousBackup {
     if (status.file() != null && Files.notExists(archive.pathOf(status.file()))) {
       return false; // the volume has changed, and the archiver has yet to notice
     }
-    lookForDeletedFiles(status);
     restorableNanos = restorableNanos(status);
     if (newest != null && status.series() != null && !continues(newest, status) && !isGapCounted) {
       isGapCounted = true;
@@ -189,37 +190,72 @@ final class ContinuousBackup {
     nextGapBackup = System.nanoTime() + options.gapInterval().toNanos();
   }
 
-  private void lookForDeletedFiles(LogArchiver.Status status) {
+  /// Whether it is time for a [#survey]. If so, the time until the next one starts now.
+  boolean takesSurvey() {
+    LogArchiver.Status status = thread.status();
+    boolean awaitsMark = unbroken.isEmpty() && continues(newest, status);
+    var now =
+        new Seen(status.series(), !status.failure().isEmpty(), awaitsMark ? status.file() : null);
+    if (now.equals(seen) && System.nanoTime() - nextSurvey < 0) {
+      return false;
+    }
+    seen = now;
+    nextSurvey = System.nanoTime() + options.gapInterval().toNanos();
+    return true;
+  }
+
+  /// Looks for gaps among the files, because the archiver notices only the loss of its last one.
+  void survey(BackupList backups, LostFiles lost) throws IOException {
+    List<ArchiveFile> files = archive.files();
+    List<Path> missed =
+        lost.compareWith(
+            files.stream().collect(Collectors.toMap(archive::pathOf, ArchiveFile::time)),
+            Instant.now());
     Base base = newest;
-    if (base == null) {
-      return;
+    if (base != null && missed.stream().anyMatch(base::needs)) {
+      foundDeletion(base);
     }
-    Optional.ofNullable(status.file()).filter(base::needs).ifPresent(neededFiles::add);
-    if (!lacksFiles && System.nanoTime() - nextSearch >= 0) {
-      nextSearch = System.nanoTime() + options.gapInterval().toNanos();
-      searchAfter(base);
-    }
-  }
-
-  /// The archiver notices only the loss of its last file.
-  private void searchAfter(Base base) {
+    Optional<Unbroken> found = Optional.empty();
     try {
-      Set<ArchiveFile> found =
-          archive.files().stream()
-              .filter(base::needs)
-              .collect(Collectors.toCollection(HashSet::new));
-      if (!found.containsAll(neededFiles)) {
-        restorableNanos = base.nanos;
-        foundGap("files were deleted from " + archive.path());
+      tail.update(files);
+      Series series = tail.series().orElse(null);
+      if (base != null && series != null) {
+        if (!lacksFiles && base.isContinuedBy(series) && !tail.reachesBackTo(base.backup.index())) {
+          foundDeletion(base);
+        }
+        found = findUnbroken(backups, base.backup, series);
       }
-      neededFiles = found;
-    } catch (IOException | UncheckedIOException e) {
-      LOG.log(Level.WARNING, "event=archive-failed node=%s cause=\"%s\"".formatted(node.id(), e));
+    } finally {
+      unbroken = found;
     }
   }
 
-  private void foundGap(String detail) {
+  private Optional<Unbroken> findUnbroken(BackupList backups, SavedBackup last, Series series)
+      throws IOException {
+    SavedBackup first =
+        backups
+            .oldestSinceGap(
+                it ->
+                    tail.reachesBackTo(it.index())
+                        && (it.file().equals(last.file())
+                            ? !lacksFiles
+                            : it.begun().isAfter(lastCutOff) && !it.predates(series)))
+            .orElse(null);
+    if (first == null) {
+      return Optional.empty();
+    }
+    return tail.firstMoment(first.index()).map(since -> new Unbroken(first.file(), series, since));
+  }
+
+  private void foundDeletion(Base base) {
+    restorableNanos = base.nanos;
+    foundGap(base.backup, "files of " + archive.path() + " are missing or corrupt");
+  }
+
+  private void foundGap(SavedBackup after, String detail) {
     lacksFiles = true;
+    lastCutOff = after.begun();
+    unbroken = Optional.empty();
     LOG.log(Level.WARNING, "event=archive-gap node=%s detail=\"%s\"".formatted(node.id(), detail));
   }
 
@@ -240,6 +276,20 @@ final class ContinuousBackup {
         && (series == null ? !base.isOwn : base.isContinuedBy(series));
   }
 
+  /// The oldest moment that can be restored from the oldest backup.
+  Instant firstMomentOf(SavedBackup oldest) {
+    return unbroken(thread.status())
+        .filter(it -> it.backup.equals(oldest.file()))
+        .map(Unbroken::since)
+        .orElse(oldest.begun());
+  }
+
+  private Optional<Unbroken> unbroken(LogArchiver.Status status) {
+    return unbroken
+        .filter(unused -> continues(newest, status))
+        .filter(it -> status.series() == null || it.series.equals(status.series()));
+  }
+
   /// Reports the age of the newest moment that can be restored, without touching the disk.
   ArchiveStatus status() {
     LogArchiver.Status status = thread.status();
@@ -248,6 +298,7 @@ final class ContinuousBackup {
         .setDirectory(archive.path().toString())
         .setContinuesBackup(continues(newest, status))
         .setBackupMissing(hasLostBackup && newest == null)
+        .setUnbrokenSinceMs(unbroken(status).map(it -> it.since.toEpochMilli()).orElse(0L))
         .setGaps(gaps.get())
         .setAgeMs(Duration.ofNanos(System.nanoTime() - restorable).toMillis())
         .setFailure(status.failure())

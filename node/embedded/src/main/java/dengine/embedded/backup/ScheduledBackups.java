@@ -36,12 +36,6 @@ public final class ScheduledBackups implements AutoCloseable {
   private static final Duration FIRST_RETRY = Duration.ofSeconds(10);
   private static final Duration MAX_QUORUM_WAIT = Duration.ofMinutes(1);
   private static final Duration QUORUM_POLL = Duration.ofMillis(200);
-  private static final String ALL_LOST =
-      "this node's backups were deleted or moved; mount the volume of backup.directory, or copy"
-          + " backups instead of moving them";
-
-  private static final String NEWEST_LOST =
-      "this node's newest backup was deleted or moved; copy backups instead of moving them";
 
   private enum Occasion {
     SCHEDULE,
@@ -51,7 +45,16 @@ public final class ScheduledBackups implements AutoCloseable {
 
   /// @param file empty if there is none
   /// @param nanos when it was begun, or else when the node started, on the monotonic clock
-  private record Held(String file, long nanos) {}
+  private record Held(String file, long nanos) {
+    static Held of(SavedBackup backup) {
+      Duration age = Duration.between(backup.begun(), Instant.now());
+      return new Held(backup.file().toString(), System.nanoTime() - age.toNanos());
+    }
+
+    Duration age() {
+      return Duration.ofNanos(System.nanoTime() - nanos);
+    }
+  }
 
   private final Node node;
   private final Admin admin;
@@ -64,6 +67,10 @@ public final class ScheduledBackups implements AutoCloseable {
   private final Optional<DiskThread> thread;
   private final BackupOptions options;
   private final Optional<ContinuousBackup> continuous;
+  private final Optional<VolumeProbe> probe;
+  private final BackupList backups = new BackupList();
+  private final LostFiles lostBackups;
+  private final LostFiles lostArchive;
   private final AtomicLong failures = new AtomicLong();
 
   private final long startNanos = System.nanoTime();
@@ -80,8 +87,10 @@ public final class ScheduledBackups implements AutoCloseable {
   /// The newest intact scheduled backup in the directory, or else the newest one after a gap.
   private volatile Held held = new Held("", startNanos);
 
-  /// Whether the newest backup has been deleted or moved, and none has been added since.
-  private volatile boolean hasLostNewest;
+  /// The newest intact backup of either kind, which is the one that an archive continues.
+  private volatile Held newest = held;
+
+  private volatile Optional<SavedBackup> oldest = Optional.empty();
 
   /// Why the latest attempt failed; empty if it succeeded.
   private volatile String failure = "";
@@ -121,6 +130,10 @@ public final class ScheduledBackups implements AutoCloseable {
             .backupDirectory()
             .filter(unused -> config.backupContinuous())
             .map(path -> new ContinuousBackup(node, archiveIn(path), interval, space, lock));
+    this.probe =
+        config.backupDirectory().map(path -> new VolumeProbe(path, options, this::isRunning));
+    this.lostBackups = new LostFiles(node.id());
+    this.lostArchive = new LostFiles(node.id());
   }
 
   /// The newest backup in this directory that any disk of any cluster has saved with this node id.
@@ -142,6 +155,7 @@ public final class ScheduledBackups implements AutoCloseable {
   public void start() {
     archiver().ifPresent(ArchiveThread::start);
     thread.ifPresent(DiskThread::start);
+    probe.map(VolumeProbe::thread).ifPresent(DiskThread::start);
   }
 
   /// Empty without `backup.continuous`. It outlives [#close], to archive the node's last writes.
@@ -167,28 +181,28 @@ public final class ScheduledBackups implements AutoCloseable {
     return archiveStatus().map(ArchiveStatus::getGaps).orElse(0L);
   }
 
-  /// The part of the node's status that describes its backups.
+  /// The part of the node's status that describes its backups. It never touches their disk.
   public StatusResponse status() {
-    BackupStatus.Builder backup =
-        BackupStatus.newBuilder()
-            .setIntervalMs(interval.toMillis())
-            .setLastFile(held.file)
-            .setAgeMs(age().toMillis())
-            .setFailure(failure.isEmpty() && hasLostNewest ? describeLoss() : failure);
+    BackupStatus.Builder backup = BackupStatus.newBuilder();
+    // Read first, so that it never vouches for the predecessor of the backup that it continues.
     archiveStatus().ifPresent(backup::setArchive);
+    Held last = newest;
+    oldest
+        .filter(unused -> !last.file.isEmpty())
+        .map(first -> continuous.map(it -> it.firstMomentOf(first)).orElse(first.begun()))
+        .ifPresent(moment -> backup.setOldestMomentMs(moment.toEpochMilli()));
+    backup
+        .setIntervalMs(interval.toMillis())
+        .setLastFile(last.file)
+        .setAgeMs(last.age().toMillis())
+        .setFailure(probe.flatMap(VolumeProbe::problem).orElse(failure))
+        .setLoss(LostFiles.notice(lostBackups, lostArchive, Instant.now()));
     return StatusResponse.newBuilder().setBackup(backup).build();
   }
 
-  private String describeLoss() {
-    if (!held.file.isEmpty()) {
-      return NEWEST_LOST;
-    }
-    return continuous.isPresent() ? "" : ALL_LOST; // the status of an archive reports it itself
-  }
-
-  /// The age of the last good backup that the directory holds, or the uptime if there is none.
+  /// The age of the last good scheduled backup in the directory, or the uptime if there is none.
   public Duration age() {
-    return Duration.ofNanos(System.nanoTime() - held.nanos);
+    return held.age();
   }
 
   private BackupDirectory open(Path path) throws IOException {
@@ -258,6 +272,7 @@ public final class ScheduledBackups implements AutoCloseable {
     boolean wasUsable = looksUsable(path);
     while (isRunning() && end - System.nanoTime() > 0) {
       Thread.sleep(atMostPoll(Duration.ofNanos(end - System.nanoTime())));
+      surveyIfDue(path);
       if (follow(path) || (!wasUsable && looksUsable(path))) {
         return;
       }
@@ -273,6 +288,7 @@ public final class ScheduledBackups implements AutoCloseable {
     long end = System.nanoTime() + time.toNanos();
     long step = (continuous.isPresent() ? options.archiving().mark() : time).toNanos();
     while (isRunning() && end - System.nanoTime() > 0) {
+      surveyIfDue(path);
       if (continuous.isPresent() && continuous.get().needsBackup() && !follow(path)) {
         var unused = attempt(path, Occasion.GAP);
         continuous.get().gapBackupEnded();
@@ -299,14 +315,36 @@ public final class ScheduledBackups implements AutoCloseable {
     }
     try {
       if (found.isEmpty() || !takeOver(open(path), hasAppeared)) {
-        hasLostNewest |= !held.file.isEmpty();
         held = new Held("", startNanos);
+        newest = held;
         continuous.ifPresent(ContinuousBackup::foundNone);
       }
     } catch (IOException | RuntimeException e) {
       failed("backup-failed", "the backup failed", path, e);
     }
+    survey(path);
     return true;
+  }
+
+  private void surveyIfDue(Path path) {
+    if (continuous.isPresent() && continuous.get().takesSurvey()) {
+      survey(path);
+    }
+  }
+
+  /// Finds out which files have been lost, and how far back the others reach.
+  private void survey(Path path) {
+    try {
+      var unused = lostBackups.compareWith(backups.update(open(path)), Instant.now());
+      oldest = backups.oldest();
+      if (continuous.isPresent()) {
+        continuous.get().survey(backups, lostArchive);
+      }
+    } catch (IOException | UncheckedIOException e) {
+      if (isRunning()) {
+        LOG.log(Level.WARNING, "event=backup-unreadable cause=\"{0}\"", e.toString());
+      }
+    }
   }
 
   private Map<Path, Long> lengthsIn(Path path) {
@@ -326,15 +364,15 @@ public final class ScheduledBackups implements AutoCloseable {
     if (last == null) {
       return false;
     }
-    long nanos = System.nanoTime() - Duration.between(last.begun(), Instant.now()).toNanos();
-    // Retention also deletes backups, but never leaves an older one in the place of a newer one.
-    boolean isOlder = !last.file().toString().equals(held.file) && nanos - held.nanos < 0;
-    hasLostNewest = !hasAppeared && (hasLostNewest || isOlder);
-    held = new Held(last.file().toString(), nanos);
-    if (continuous.isPresent()) {
-      afterGap.map(SavedBackup::begun).ifPresent(continuous.get()::foundGapBackup);
-      SavedBackup newest = afterGap.filter(it -> !it.begun().isBefore(last.begun())).orElse(last);
-      continuous.get().found(newest, hasAppeared);
+    SavedBackup latest = afterGap.filter(it -> !it.begun().isBefore(last.begun())).orElse(last);
+    held = Held.of(last);
+    try {
+      if (continuous.isPresent()) {
+        afterGap.map(SavedBackup::begun).ifPresent(continuous.get()::foundGapBackup);
+        continuous.get().found(latest, hasAppeared);
+      }
+    } finally {
+      newest = Held.of(latest);
     }
     return true;
   }
@@ -354,6 +392,7 @@ public final class ScheduledBackups implements AutoCloseable {
       failed("backup-failed", "the backup failed", path, e);
       return false;
     }
+    prepareRetention(path);
     try {
       lock.require();
       if (occasion == Occasion.SCHEDULE) {
@@ -365,6 +404,7 @@ public final class ScheduledBackups implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       failed("backup-cleanup-failed", "old backups could not be deleted", path, e);
     }
+    survey(path);
     // Retention is no change from outside, unless the new backup is gone too.
     Map<Path, Long> kept = lengthsIn(path);
     if (kept.containsKey(Path.of(held.file)) && kept.containsKey(saved.file())) {
@@ -373,10 +413,18 @@ public final class ScheduledBackups implements AutoCloseable {
     return true;
   }
 
+  /// Notes earlier losses, because no file that disappears before the next survey counts as one.
+  private void prepareRetention(Path path) {
+    survey(path);
+    lostBackups.excuseDeletions();
+    lostArchive.excuseDeletions();
+  }
+
   /// An archive may have taken the space, and would otherwise shrink only after a new backup.
   private void makeRoom(Path path) {
     try {
       if (!archiveIn(path).files().isEmpty()) {
+        prepareRetention(path);
         BackupDirectory directory = open(path);
         directory.retainExisting(config.backupRetain(), Instant.now());
         directory.trim(archiveIn(path), continuous.isPresent());
@@ -384,6 +432,7 @@ public final class ScheduledBackups implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       failed("backup-cleanup-failed", "old backups could not be deleted", path, e);
     }
+    survey(path);
   }
 
   private SavedBackup backUp(BackupDirectory directory, Occasion occasion)
@@ -408,15 +457,7 @@ public final class ScheduledBackups implements AutoCloseable {
                 throw new IOException("this node's state was repaired during the backup");
               }
             });
-    continuous.ifPresent(it -> it.saved(saved, start));
-    known.put(saved.file(), saved.bytes());
-    if (occasion == Occasion.SCHEDULE) {
-      lastTakenNanos = start;
-    }
-    if (occasion == Occasion.SCHEDULE || held.file.isEmpty()) {
-      held = new Held(saved.file().toString(), start);
-    }
-    hasLostNewest = false;
+    record(saved, start, occasion);
     LOG.log(
         Level.INFO,
         "event=backup-saved node={0} file=\"{1}\" millis={2}",
@@ -424,6 +465,20 @@ public final class ScheduledBackups implements AutoCloseable {
         directory.file(time),
         String.valueOf(Duration.ofNanos(System.nanoTime() - start).toMillis()));
     return saved;
+  }
+
+  private void record(SavedBackup saved, long start, Occasion occasion) {
+    newest = new Held(saved.file().toString(), start);
+    continuous.ifPresent(it -> it.saved(saved, start));
+    known.put(saved.file(), saved.bytes());
+    backups.add(saved);
+    lostBackups.add(saved.file(), saved.begun());
+    if (occasion == Occasion.SCHEDULE) {
+      lastTakenNanos = start;
+    }
+    if (occasion == Occasion.SCHEDULE || held.file.isEmpty()) {
+      held = newest;
+    }
   }
 
   /// Waits until this node has applied every committed write. Otherwise a partitioned node would
@@ -489,6 +544,7 @@ public final class ScheduledBackups implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    probe.map(VolumeProbe::thread).ifPresent(DiskThread::interrupt);
     thread.ifPresent(DiskThread::interrupt);
     thread.ifPresent(it -> it.awaitEnd(options.maxWait()));
   }

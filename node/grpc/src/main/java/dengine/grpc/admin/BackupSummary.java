@@ -4,6 +4,8 @@ import dengine.proto.v1.ArchiveStatus;
 import dengine.proto.v1.BackupStatus;
 import dengine.proto.v1.StatusResponse;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -16,15 +18,19 @@ import java.util.stream.Stream;
 /// @param lastFile the last good backup
 /// @param age of that backup, or the uptime if there is none
 /// @param failure why the latest attempt failed
+/// @param oldest the oldest moment that can be restored
+/// @param loss the notice of files that were deleted or moved
 /// @param archive empty without `backup.continuous`
 public record BackupSummary(
     Duration interval,
     Optional<String> lastFile,
     Duration age,
     Optional<String> failure,
+    Optional<Instant> oldest,
+    Optional<String> loss,
     Optional<ArchiveStatus> archive) {
 
-  /// A backup on a hung mount never fails, so one that takes longer than this is reported too.
+  /// A backup whose writes hang never fails, so one that takes longer than this is reported too.
   private static final Duration MAX_DELAY = Duration.ofMinutes(30);
 
   /// Longer than a node waits between two backups after gaps.
@@ -42,7 +48,18 @@ public record BackupSummary(
             Optional.of(backup.getLastFile()).filter(file -> !file.isEmpty()),
             Duration.ofMillis(backup.getAgeMs()),
             Optional.of(backup.getFailure()).filter(cause -> !cause.isEmpty()),
+            moment(backup.getOldestMomentMs()),
+            Optional.of(backup.getLoss()).filter(notice -> !notice.isEmpty()),
             Optional.of(backup.getArchive()).filter(unused -> backup.hasArchive())));
+  }
+
+  private static Optional<Instant> moment(long millis) {
+    return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
+  }
+
+  /// The moment since which the archive has no gap.
+  public Optional<Instant> unbrokenSince() {
+    return archive.flatMap(it -> moment(it.getUnbrokenSinceMs()));
   }
 
   /// The warning for a cluster in which no responding member takes backups.
@@ -63,10 +80,15 @@ public record BackupSummary(
     return !interval.isZero();
   }
 
-  /// The age and path of the last good backup, and those of the archive if there is one.
+  /// The last good backup, the archive if there is one, and how far back they reach.
   public List<String> lines() {
-    return Stream.concat(Stream.of(lastBackup()), archive.map(BackupSummary::line).stream())
-        .toList();
+    List<String> lines = new ArrayList<>(List.of(lastBackup()));
+    archive.ifPresent(it -> lines.add(line(it)));
+    oldest.ifPresent(it -> lines.add("oldest moment that can be restored: " + it));
+    if (!unbrokenSince().equals(oldest)) {
+      unbrokenSince().ifPresent(it -> lines.add("the archive has no gap since " + it));
+    }
+    return lines;
   }
 
   /// The [#lines] in one.
@@ -78,7 +100,8 @@ public record BackupSummary(
     String gaps =
         archive.getGaps() == 0 ? "" : " (gaps since the node started: " + archive.getGaps() + ")";
     return archive.getContinuesBackup()
-        ? "archived up to " + text(ageOf(archive)) + " ago: " + archive.getDirectory() + gaps
+        ? "archived up to %s ago, continuing that backup: %s%s"
+            .formatted(text(ageOf(archive)), archive.getDirectory(), gaps)
         : "the archive does not continue a backup yet: " + archive.getDirectory() + gaps;
   }
 
@@ -87,25 +110,38 @@ public record BackupSummary(
   }
 
   private String lastBackup() {
+    String none = isNoneLeft() ? "no backup" : "no backup yet";
     return lastFile
         .map(file -> "last backup " + text(age) + " ago: " + file)
-        .orElse(isScheduled() ? "no backup yet" : "not scheduled: backup.directory is not set");
+        .orElse(isScheduled() ? none : "not scheduled: backup.directory is not set");
+  }
+
+  private boolean isNoneLeft() {
+    return lastFile.isEmpty()
+        && (loss.isPresent() || archive.filter(ArchiveStatus::getBackupMissing).isPresent());
   }
 
   /// What needs an operator's attention.
   public Optional<String> problem() {
-    return Stream.of(backupProblem(), archive.flatMap(BackupSummary::archiveProblem))
-        .flatMap(Optional::stream)
-        .reduce((first, second) -> first + "; " + second);
+    return Stream.concat(faults(), loss.stream()).reduce((first, second) -> first + "; " + second);
+  }
+
+  /// Whether the newest writes are not being backed up. An earlier loss alone does not mean that.
+  public boolean isFailing() {
+    return faults().findAny().isPresent();
+  }
+
+  private Stream<String> faults() {
+    return Stream.of(
+            Optional.of("no backup is left, so nothing can be restored").filter(it -> isNoneLeft()),
+            backupProblem(),
+            archive.flatMap(BackupSummary::archiveProblem))
+        .flatMap(Optional::stream);
   }
 
   private static Optional<String> archiveProblem(ArchiveStatus archive) {
     if (!archive.getFailure().isEmpty()) {
       return Optional.of("archiving failed: " + archive.getFailure());
-    }
-    if (archive.getBackupMissing()) {
-      return Optional.of(
-          "the newest backup was deleted or moved, and nothing can be restored without a backup");
     }
     if (ageOf(archive).compareTo(MAX_ARCHIVE_AGE) <= 0) {
       return Optional.empty();
@@ -121,7 +157,7 @@ public record BackupSummary(
 
   private Optional<String> backupProblem() {
     Duration delay = lastFile.isPresent() ? age.minus(interval) : age;
-    if (failure.isPresent() || !isScheduled() || delay.compareTo(MAX_DELAY) <= 0) {
+    if (failure.isPresent() || !isScheduled() || isNoneLeft() || delay.compareTo(MAX_DELAY) <= 0) {
       return failure;
     }
     return Optional.of(

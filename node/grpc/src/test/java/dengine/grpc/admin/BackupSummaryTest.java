@@ -3,6 +3,8 @@ package dengine.grpc.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.proto.v1.ArchiveStatus;
+import dengine.proto.v1.BackupStatus;
+import dengine.proto.v1.StatusResponse;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -22,16 +24,42 @@ final class BackupSummaryTest {
     var archive = ArchiveStatus.newBuilder().setDirectory("log").setContinuesBackup(true);
 
     assertThat(with(archive.setAgeMs(9000)).problem()).isEmpty();
-    assertThat(with(archive).lines()).endsWith("archived up to 9 s ago: log");
+    assertThat(with(archive).lines())
+        .endsWith("archived up to 9 s ago, continuing that backup: log");
     assertThat(with(archive.setAgeMs(180_000)).problem().orElseThrow())
         .contains("the last 3 min cannot be restored", "responds");
     assertThat(with(archive.setContinuesBackup(false)).problem().orElseThrow())
         .contains("does not continue a backup");
     assertThat(with(archive.setAgeMs(0).setFailure("full")).problem())
         .contains("archiving failed: full");
-    assertThat(with(archive.clearFailure().setBackupMissing(true)).problem().orElseThrow())
-        .contains("deleted or moved");
     assertThat(with(archive.setGaps(2)).last()).endsWith("(gaps since the node started: 2)");
+  }
+
+  @Test
+  void aLossIsAProblemButHidesNoFailure() {
+    var backup = BackupStatus.newBuilder().setIntervalMs(1000).setLastFile("a").setLoss("lost");
+
+    assertThat(of(backup).problem()).contains("lost");
+    assertThat(of(backup).isFailing()).isFalse();
+    assertThat(of(backup.setAgeMs(7_200_000)).problem().orElseThrow()).contains("overdue", "lost");
+    assertThat(of(backup.clearLastFile()).problem())
+        .contains("no backup is left, so nothing can be restored; lost");
+    backup.clearLoss().setArchive(ArchiveStatus.newBuilder().setBackupMissing(true));
+    assertThat(of(backup).problem()).contains("no backup is left, so nothing can be restored");
+  }
+
+  @Test
+  void theLastGapIsNamedOnlyIfAnOlderMomentCanBeRestored() {
+    var backup = BackupStatus.newBuilder().setLastFile("a").setOldestMomentMs(60_000);
+
+    backup.getArchiveBuilder().setUnbrokenSinceMs(60_000);
+    assertThat(of(backup).last()).endsWith("can be restored: 1970-01-01T00:01:00Z");
+    backup.getArchiveBuilder().setUnbrokenSinceMs(120_000);
+    assertThat(of(backup).last()).endsWith("the archive has no gap since 1970-01-01T00:02:00Z");
+  }
+
+  private static BackupSummary of(BackupStatus.Builder backup) {
+    return BackupSummary.of(StatusResponse.newBuilder().setBackup(backup).build()).orElseThrow();
   }
 
   private static BackupSummary with(ArchiveStatus.Builder archive) {
@@ -39,6 +67,8 @@ final class BackupSummaryTest {
         Duration.ofHours(1),
         Optional.of("a.snap"),
         Duration.ZERO,
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty(),
         Optional.of(archive.build()));
   }
@@ -48,6 +78,8 @@ final class BackupSummaryTest {
             Duration.ofHours(intervalHours),
             file,
             Duration.ofHours(ageHours),
+            Optional.empty(),
+            Optional.empty(),
             Optional.empty(),
             Optional.empty())
         .problem()

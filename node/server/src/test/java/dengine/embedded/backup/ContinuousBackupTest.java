@@ -1,66 +1,25 @@
 package dengine.embedded.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import dengine.api.Admin;
-import dengine.embedded.EmbeddedEngine;
-import dengine.embedded.backup.archive.Archive;
 import dengine.embedded.backup.archive.ArchiveFile;
-import dengine.embedded.backup.archive.LogArchiver;
-import dengine.embedded.backup.archive.ReplayPlan;
-import dengine.embedded.backup.archive.Target;
 import dengine.embedded.tools.direct.DirectTools;
 import dengine.embedded.tools.erase.NodeEraser;
 import dengine.engine.file.PortableFiles;
-import dengine.grpc.admin.BackupSummary;
-import dengine.proto.v1.ArchiveStatus;
-import dengine.server.config.ServerConfig;
-import dengine.server.config.ServerConfigBuilder;
 import dengine.storage.file.Disk;
-import dengine.storage.snapshot.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-final class ContinuousBackupTest {
-  private static final Duration LONG = Duration.ofSeconds(60);
-  private static final Duration SHORT = Duration.ofMillis(20);
-
-  @TempDir Path root;
-  private final HangingDisk disk = new HangingDisk();
-  private volatile long freeBytes = Long.MAX_VALUE;
-  private volatile boolean isOnDataDisk;
-  private String data = "data";
-  private Duration gapInterval = Duration.ofHours(1);
-  private Duration markInterval = SHORT;
-  private Duration maxWait = LONG;
-  private Runnable stopSchedule = () -> {};
-  private EmbeddedEngine engine;
-  private ScheduledBackups schedule;
-
-  @AfterEach
-  void stop() {
-    disk.respond();
-    stopSchedule.run();
-    engine.close();
-  }
-
+final class ContinuousBackupTest extends BackedUpNode {
   @ParameterizedTest
   @ValueSource(strings = {"memory", "rocksdb"})
   void aCleanStopArchivesTheLastWriteInPrivateFiles(String store) throws IOException {
@@ -101,7 +60,8 @@ final class ContinuousBackupTest {
     long last = putAndArchive();
     assertThat(reach(afterGap())).isGreaterThanOrEqualTo(last);
     assertThat(reach(scheduled)).isLessThan(last);
-    assertThat(schedule.status().getBackup().getLastFile()).isEqualTo(scheduled.toString());
+    assertThat(lastFile()).isEqualTo(afterGap().toString());
+    assertThat(summary().loss()).isEmpty();
   }
 
   @Test
@@ -381,14 +341,18 @@ final class ContinuousBackupTest {
 
     Files.move(newest, root.resolve("moved"));
     until(() -> lastFile().equals(older.toString()) && schedule.age().toMinutes() >= 10);
-    assertThat(problem()).contains("newest backup was deleted or moved");
+    until(() -> problem().startsWith("backups were found deleted or moved"));
 
-    Files.delete(older);
-    until(() -> lastFile().isEmpty() && problem().contains("backups were deleted or moved"));
+    Files.move(older, root.resolve("older"));
+    until(() -> lastFile().isEmpty() && problem().startsWith("no backup is left"));
 
     Files.move(root.resolve("moved"), newest);
-    until(() -> lastFile().equals(newest.toString()) && problem().isEmpty());
-    assertThat(backups()).containsExactly(newest);
+    until(() -> lastFile().equals(newest.toString()));
+    assertThat(problem()).startsWith("backups were found deleted or moved");
+
+    Files.move(root.resolve("older"), older);
+    until(() -> problem().isEmpty());
+    assertThat(backups()).containsExactlyInAnyOrder(older, newest);
   }
 
   @Test
@@ -410,7 +374,7 @@ final class ContinuousBackupTest {
     long last = putAndArchive();
 
     until(() -> lastFile().equals(first.toString()) && status().getContinuesBackup());
-    assertThat(problem()).isEmpty();
+    until(() -> problem().isEmpty());
     stopSchedule.run();
     assertThat(backups()).containsExactly(first);
     copy(mountPoint, volume);
@@ -531,158 +495,5 @@ final class ContinuousBackupTest {
         PortableFiles.deleteTree(file);
       }
     }
-  }
-
-  private Path backdate(Path backup, Duration age) throws IOException {
-    var names = new BackupDirectory(directory(), owner());
-    return Files.move(backup, names.file(Instant.now().minus(age)));
-  }
-
-  private void mount(Path volume) throws IOException {
-    Path link = Files.createSymbolicLink(root.resolve("link"), volume);
-    PortableFiles.rename(link, directory());
-  }
-
-  /// Adds the files that the target lacks.
-  private static void copy(Path from, Path to) throws IOException {
-    try (Stream<Path> all = Files.walk(from)) {
-      for (Path file : all.toList()) {
-        Path target = to.resolve(from.relativize(file));
-        if (Files.notExists(target)) {
-          Files.copy(file, target);
-        }
-      }
-    }
-  }
-
-  private String problem() {
-    return BackupSummary.of(schedule.status()).orElseThrow().problem().orElse("");
-  }
-
-  private String lastFile() {
-    return schedule.status().getBackup().getLastFile();
-  }
-
-  private ServerConfigBuilder scheduled() {
-    return continuous().set("backup.continuous", "false");
-  }
-
-  /// How far the newest moment that can be restored lies after the scheduled backup.
-  private long millisBeyondBackup() {
-    return schedule.age().toMillis() - status().getAgeMs();
-  }
-
-  /// Compacts the log while the archive's disk hangs.
-  private void causeGap() {
-    int before = disk.hungCalls();
-    disk.hang();
-    until(() -> disk.hungCalls() > before && status().getAgeMs() > 200);
-    long missed = put();
-    until(
-        () -> {
-          var _ = put();
-          engine.node().snapshot().join();
-          return engine.node().status().history().firstIndex() > missed + 1;
-        });
-    disk.respond();
-  }
-
-  private void start(ServerConfigBuilder config) {
-    startNode(node());
-    startSchedule(config);
-    until(() -> status().getContinuesBackup());
-  }
-
-  private void startNode(ServerConfigBuilder config) {
-    engine = EmbeddedEngine.builder(config.build()).start();
-    engine.waitReady(LONG);
-  }
-
-  private void startSchedule(ServerConfigBuilder config) {
-    var options =
-        new BackupOptions(
-            disk.behind(Disk.class, Disk.system()),
-            _ -> freeBytes,
-            (_, _) -> isOnDataDisk,
-            new LogArchiver.Intervals(markInterval, SHORT),
-            gapInterval,
-            maxWait);
-    Admin admin = disk.behind(Admin.class, engine.admin());
-    var directory = new DataDirectory(root.resolve(data), false);
-    var started =
-        new ScheduledBackups(engine.node(), admin, config.build(), directory, 1L << 30, options);
-    schedule = started;
-    started.start();
-    stopSchedule =
-        () -> {
-          started.close();
-          started.archiver().ifPresent(ArchiveThread::stop);
-        };
-  }
-
-  private ServerConfigBuilder node() {
-    return ServerConfig.builder()
-        .set("cluster.db_root_dir", root.resolve(data).toString())
-        .set("cluster.listen_address", "127.0.0.1:0")
-        .set("raft.snapshot.retained_log_entries", "1");
-  }
-
-  private ServerConfigBuilder continuous() {
-    return node().set("backup.directory", directory().toString()).set("backup.continuous", "true");
-  }
-
-  private long put() {
-    return engine.client().withDeadline(LONG).put("k", "v");
-  }
-
-  private long putAndArchive() {
-    long revision = put();
-    until(() -> archive().files().stream().anyMatch(file -> file.lastIndex() >= revision));
-    return revision;
-  }
-
-  /// The last revision that a replay of this backup reaches.
-  private long reach(Path backup) throws IOException {
-    try (SnapshotFile file = SnapshotFile.open(Disk.system(), backup)) {
-      Instant created = Instant.ofEpochMilli(file.snapshot().createdMillis());
-      var base = new ReplayPlan.Base(file.clusterId(), file.snapshot().point(), created);
-      return ReplayPlan.of(archive(), base, new Target.Latest(), _ -> {}).revision();
-    }
-  }
-
-  private ArchiveStatus status() {
-    return schedule.status().getBackup().getArchive();
-  }
-
-  private Path directory() {
-    return root.resolve("backups");
-  }
-
-  private Archive archive() {
-    return Archive.in(Disk.system(), directory(), owner());
-  }
-
-  private String owner() {
-    return "node1-%016x".formatted(engine.node().incarnation());
-  }
-
-  private Path afterGap() throws IOException {
-    return backups().stream().filter(it -> it.toString().endsWith("-gap.snap")).toList().getLast();
-  }
-
-  private List<Path> backups() throws IOException {
-    return Files.notExists(directory())
-        ? List.of()
-        : Disk.system().list(directory()).stream()
-            .filter(it -> it.toString().endsWith(".snap"))
-            .toList();
-  }
-
-  private static String permissions(Path file) throws IOException {
-    return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
-  }
-
-  private static void until(Callable<Boolean> condition) {
-    await().pollInterval(SHORT).atMost(LONG).until(condition);
   }
 }

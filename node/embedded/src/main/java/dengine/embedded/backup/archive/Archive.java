@@ -18,6 +18,9 @@ import java.util.regex.Pattern;
 public record Archive(Disk disk, Path path) {
   private static final Pattern OWNER = Pattern.compile("node\\d+-\\p{XDigit}{16}");
 
+  /// More than the compressed header of any file takes.
+  private static final int HEADER_BYTES = 4096;
+
   /// The archive of a node in its `backup.directory`.
   ///
   /// @param owner `nodeID-DISKID`, as in the names of its backups
@@ -60,20 +63,30 @@ public record Archive(Disk disk, Path path) {
 
   /// Reads and verifies a whole file.
   public ArchiveContent read(ArchiveFile file) throws IOException {
-    try (Disk.File open = disk.openToRead(pathOf(file))) {
-      if (open.size() != file.bytes()) {
-        throw new ArchiveContent.Corrupt(
-            "it has " + open.size() + " bytes instead of " + file.bytes(), null);
-      }
-      byte[] bytes = new byte[file.bytes()];
-      var unused = open.read(ByteBuffer.wrap(bytes), 0);
-      ArchiveContent content = ArchiveContent.decode(bytes);
+    try {
+      ArchiveContent content = ArchiveContent.decode(readStart(file, file.bytes()));
       if (content.last().index() != file.lastIndex()) {
         throw new ArchiveContent.Corrupt("it ends at revision " + content.last().index(), null);
       }
       return content;
     } catch (ArchiveContent.Corrupt why) {
       throw new ArchiveContent.Corrupt(pathOf(file) + " is corrupt: " + why.getMessage(), why);
+    }
+  }
+
+  ArchiveContent.Header readHeader(ArchiveFile file) throws IOException {
+    return ArchiveContent.decodeHeader(readStart(file, Math.min(file.bytes(), HEADER_BYTES)));
+  }
+
+  private byte[] readStart(ArchiveFile file, int length) throws IOException {
+    try (Disk.File open = disk.openToRead(pathOf(file))) {
+      if (open.size() != file.bytes()) {
+        throw new ArchiveContent.Corrupt(
+            "it has " + open.size() + " bytes instead of " + file.bytes(), null);
+      }
+      byte[] bytes = new byte[length];
+      var unused = open.read(ByteBuffer.wrap(bytes), 0);
+      return bytes;
     }
   }
 

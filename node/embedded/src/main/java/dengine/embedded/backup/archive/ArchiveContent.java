@@ -46,8 +46,19 @@ public record ArchiveContent(
     }
   }
 
+  /// What precedes the entries of a file.
+  record Header(Series series, EntryId after) {}
+
+  private interface Decoder<T> {
+    T decode(Header header, DataInputStream rest) throws IOException;
+  }
+
   /// Decodes a file, and verifies its checksum.
   public static ArchiveContent decode(byte[] file) throws Corrupt {
+    return decode(file, ArchiveContent::readRest);
+  }
+
+  private static <T> T decode(byte[] file, Decoder<T> decoder) throws Corrupt {
     try (var in =
         new DataInputStream(
             new BufferedInputStream(
@@ -58,16 +69,25 @@ public record ArchiveContent(
       var series = new Series(in.readLong(), in.readLong(), Instant.ofEpochMilli(in.readLong()));
       var after = new EntryId(in.readLong(), in.readLong(), in.readLong());
       require(after.index() >= 0, "it starts at a negative revision");
-      List<Entry> entries = readEntries(in, after.index());
-      List<Mark> marks = readMarks(in, after.index() + entries.size());
-      long identity = in.readLong();
-      require(in.read() < 0, "it has bytes after its end"); // this also verifies the checksum
-      return new ArchiveContent(series, after, entries, marks, identity);
+      return decoder.decode(new Header(series, after), in);
     } catch (EOFException truncated) {
       throw new Corrupt("it ends too early", truncated);
     } catch (IOException | IllegalArgumentException malformed) {
       throw new Corrupt(String.valueOf(malformed.getMessage()), malformed);
     }
+  }
+
+  /// Decodes the first bytes of a file, which no checksum confirms.
+  static Header decodeHeader(byte[] start) throws Corrupt {
+    return decode(start, (header, rest) -> header);
+  }
+
+  private static ArchiveContent readRest(Header header, DataInputStream in) throws IOException {
+    List<Entry> entries = readEntries(in, header.after.index());
+    List<Mark> marks = readMarks(in, header.after.index() + entries.size());
+    long identity = in.readLong();
+    require(in.read() < 0, "it has bytes after its end"); // this also verifies the checksum
+    return new ArchiveContent(header.series, header.after, entries, marks, identity);
   }
 
   private static List<Entry> readEntries(DataInputStream in, long after) throws IOException {

@@ -19,7 +19,7 @@ public record ArchiveFile(Instant time, long lastIndex, int bytes) {
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /// Empty for any other name, such as that of a file which rsync is still writing.
-  static Optional<ArchiveFile> parse(String name) {
+  public static Optional<ArchiveFile> parse(String name) {
     Matcher parts = NAME.matcher(name);
     if (!parts.matches()) {
       return Optional.empty();

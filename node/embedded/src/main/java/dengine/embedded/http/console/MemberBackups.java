@@ -28,11 +28,11 @@ final class MemberBackups {
       if (report instanceof Responded responded) {
         Optional<BackupSummary> backup =
             BackupSummary.of(responded.status()).filter(BackupSummary::isScheduled);
-        Optional<String> problem = backup.flatMap(BackupSummary::problem);
         takesBackups.put(id, backup.isPresent());
-        backup.ifPresent(
-            it -> rows.add(row(id, problem.isPresent() ? "failing" : "scheduled", it.last())));
-        problem.ifPresent(it -> warnings.add("on node " + id + ", " + it));
+        backup.ifPresent(it -> rows.add(row(id, state(it), it.last())));
+        backup
+            .flatMap(BackupSummary::problem)
+            .ifPresent(it -> warnings.add("on node " + id + ", " + it));
       } else if (!takesBackups.containsKey(id)) {
         rows.add(row(id, "unknown", "it does not respond, and may be one that takes backups"));
       } else if (takesBackups.get(id)) {
@@ -42,6 +42,13 @@ final class MemberBackups {
     }
     json.add("backups", rows);
     json.add("backupWarnings", Wire.strings(warnings.stream()));
+  }
+
+  private static String state(BackupSummary backup) {
+    if (backup.isFailing()) {
+      return "failing";
+    }
+    return backup.loss().isPresent() ? "files lost" : "scheduled";
   }
 
   private static JsonObject row(int id, String state, String details) {

@@ -43,6 +43,17 @@ final class MemberBackupsTest {
     assertThat(warnings(silent(1), unscheduled(2), silent(3))).isEmpty();
   }
 
+  @Test
+  void aLossIsAWarningButTheBackupsAreNotCalledFailing() {
+    var backup = BackupStatus.newBuilder().setIntervalMs(1000).setLastFile("a").setLoss("lost");
+    Report report = new Responded(member(1), StatusResponse.newBuilder().setBackup(backup).build());
+    JsonObject json = new JsonObject();
+
+    backups.addTo(json, List.of(report));
+
+    assertThat(json.toString()).contains("\"state\":\"files lost\"", "[\"on node 1, lost\"]");
+  }
+
   private List<String> warnings(Report... reports) {
     JsonObject json = new JsonObject();
     backups.addTo(json, List.of(reports));
