@@ -23,6 +23,7 @@ final class ConsoleCheck {
     Map<String, Part> parts = new LinkedHashMap<>();
     parts.put("nodes", NodesCheck::run);
     parts.put("members", MembersCheck::run);
+    parts.put("backups", BackupsCheck::run);
     parts.put("tls", TlsCheck::run);
     parts.put("keys", KeysCheck::run);
     parts.put("editing", EditingCheck::run);
