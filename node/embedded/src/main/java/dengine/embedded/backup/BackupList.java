@@ -23,14 +23,14 @@ final class BackupList {
     }
   }
 
-  private record Verdict(long bytes, boolean isIntact) {}
+  private record Version(Path file, long bytes) {}
 
-  private final Map<Path, Verdict> verdicts = new HashMap<>();
+  private final Map<Version, Boolean> verdicts = new HashMap<>();
   private List<Listed> oldestFirst = List.of();
 
   /// Records a backup that was verified when it was written.
   void add(SavedBackup saved) {
-    verdicts.put(saved.file(), new Verdict(saved.bytes(), true));
+    verdicts.put(new Version(saved.file(), saved.bytes()), true);
   }
 
   /// Returns the files, with the times in their names.
@@ -42,7 +42,7 @@ final class BackupList {
     all.sort(Comparator.comparing(Listed::begun).thenComparing(Listed::isAfterGap));
     oldestFirst = all;
     Map<Path, Instant> files = all.stream().collect(Collectors.toMap(Listed::file, Listed::begun));
-    verdicts.keySet().retainAll(files.keySet());
+    verdicts.keySet().removeIf(it -> !files.containsKey(it.file));
     return files;
   }
 
@@ -72,12 +72,7 @@ final class BackupList {
   }
 
   private boolean isIntact(Listed backup) {
-    long bytes = backup.file().toFile().length();
-    Verdict verdict = verdicts.get(backup.file());
-    if (verdict == null || verdict.bytes != bytes) {
-      verdict = new Verdict(bytes, backup.kind.isIntact(backup.begun));
-      verdicts.put(backup.file(), verdict);
-    }
-    return verdict.isIntact;
+    var version = new Version(backup.file(), backup.file().toFile().length());
+    return verdicts.computeIfAbsent(version, unused -> backup.kind.isIntact(backup.begun));
   }
 }

@@ -206,7 +206,12 @@ final class ContinuousBackup {
 
   /// Looks for gaps among the files, because the archiver notices only the loss of its last one.
   void survey(BackupList backups, LostFiles lost) throws IOException {
-    List<ArchiveFile> files = archive.files();
+    // A listing may miss a file that is published meanwhile, and yet contain the next one.
+    ArchiveFile end = thread.status().file();
+    List<ArchiveFile> files =
+        archive.files().stream()
+            .filter(it -> end == null || !it.time().isAfter(end.time()))
+            .toList();
     List<Path> missed =
         lost.compareWith(
             files.stream().collect(Collectors.toMap(archive::pathOf, ArchiveFile::time)),

@@ -12,7 +12,6 @@ import dengine.proto.v1.StatusResponse;
 import dengine.server.config.ServerConfig;
 import dengine.server.config.check.PathMistakes;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -91,6 +90,9 @@ public final class ScheduledBackups implements AutoCloseable {
   private volatile Held newest = held;
 
   private volatile Optional<SavedBackup> oldest = Optional.empty();
+
+  /// The first survey opens every file, so a backup that is due does not wait for it.
+  private boolean hasSurveyed;
 
   /// Why the latest attempt failed; empty if it succeeded.
   private volatile String failure = "";
@@ -322,25 +324,28 @@ public final class ScheduledBackups implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       failed("backup-failed", "the backup failed", path, e);
     }
-    survey(path);
+    if (hasSurveyed) {
+      survey(path);
+    }
     return true;
   }
 
   private void surveyIfDue(Path path) {
-    if (continuous.isPresent() && continuous.get().takesSurvey()) {
+    if ((continuous.isPresent() && continuous.get().takesSurvey()) || !hasSurveyed) {
       survey(path);
     }
   }
 
   /// Finds out which files have been lost, and how far back the others reach.
   private void survey(Path path) {
+    hasSurveyed = true;
     try {
       var unused = lostBackups.compareWith(backups.update(open(path)), Instant.now());
       oldest = backups.oldest();
       if (continuous.isPresent()) {
         continuous.get().survey(backups, lostArchive);
       }
-    } catch (IOException | UncheckedIOException e) {
+    } catch (IOException | RuntimeException e) {
       if (isRunning()) {
         LOG.log(Level.WARNING, "event=backup-unreadable cause=\"{0}\"", e.toString());
       }
@@ -350,7 +355,7 @@ public final class ScheduledBackups implements AutoCloseable {
   private Map<Path, Long> lengthsIn(Path path) {
     try {
       return open(path).lengths();
-    } catch (IOException | UncheckedIOException unreadable) {
+    } catch (IOException | RuntimeException unreadable) {
       return Map.of(); // the next attempt reports the cause
     }
   }

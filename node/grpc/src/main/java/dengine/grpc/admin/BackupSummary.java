@@ -96,12 +96,14 @@ public record BackupSummary(
     return String.join("; ", lines());
   }
 
-  private static String line(ArchiveStatus archive) {
+  private String line(ArchiveStatus archive) {
     String gaps =
         archive.getGaps() == 0 ? "" : " (gaps since the node started: " + archive.getGaps() + ")";
+    // Release 0.8.0 reports no oldest moment, and its archive may continue a later backup.
+    String base = oldest.isPresent() ? ", continuing that backup" : "";
     return archive.getContinuesBackup()
-        ? "archived up to %s ago, continuing that backup: %s%s"
-            .formatted(text(ageOf(archive)), archive.getDirectory(), gaps)
+        ? "archived up to %s ago%s: %s%s"
+            .formatted(text(ageOf(archive)), base, archive.getDirectory(), gaps)
         : "the archive does not continue a backup yet: " + archive.getDirectory() + gaps;
   }
 

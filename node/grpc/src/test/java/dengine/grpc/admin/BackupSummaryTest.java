@@ -24,8 +24,6 @@ final class BackupSummaryTest {
     var archive = ArchiveStatus.newBuilder().setDirectory("log").setContinuesBackup(true);
 
     assertThat(with(archive.setAgeMs(9000)).problem()).isEmpty();
-    assertThat(with(archive).lines())
-        .endsWith("archived up to 9 s ago, continuing that backup: log");
     assertThat(with(archive.setAgeMs(180_000)).problem().orElseThrow())
         .contains("the last 3 min cannot be restored", "responds");
     assertThat(with(archive.setContinuesBackup(false)).problem().orElseThrow())
@@ -56,6 +54,16 @@ final class BackupSummaryTest {
     assertThat(of(backup).last()).endsWith("can be restored: 1970-01-01T00:01:00Z");
     backup.getArchiveBuilder().setUnbrokenSinceMs(120_000);
     assertThat(of(backup).last()).endsWith("the archive has no gap since 1970-01-01T00:02:00Z");
+  }
+
+  @Test
+  void theLastBackupOfAnOlderReleaseIsNotCalledTheOneThatTheArchiveContinues() {
+    var backup = BackupStatus.newBuilder().setLastFile("a");
+    backup.getArchiveBuilder().setDirectory("log").setContinuesBackup(true).setAgeMs(9000);
+
+    assertThat(of(backup).lines()).contains("archived up to 9 s ago: log");
+    assertThat(of(backup.setOldestMomentMs(1)).lines())
+        .contains("archived up to 9 s ago, continuing that backup: log");
   }
 
   private static BackupSummary of(BackupStatus.Builder backup) {

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -46,6 +47,9 @@ abstract class BackedUpNode {
 
   /// Whether writes fail although there seems to be space, as with a quota.
   volatile boolean rejectsWrites;
+
+  /// Replaces the next listing of the archive that the thread `dengine-backup` makes.
+  final AtomicReference<Callable<List<Path>>> nextListing = new AtomicReference<>();
 
   volatile long freeBytes = Long.MAX_VALUE;
   volatile boolean isOnDataDisk;
@@ -161,7 +165,8 @@ abstract class BackedUpNode {
         };
   }
 
-  /// Passes the writes to the archive's files and to backups through [#beforeWrite].
+  /// Passes the writes to the archive's files and to backups through [#beforeWrite], and applies
+  /// [#nextListing].
   private <T> T withQuota(Class<T> type, T target) {
     return type.cast(
         Proxy.newProxyInstance(
@@ -172,6 +177,10 @@ abstract class BackedUpNode {
                 beforeWrite();
               } else if (method.getName().equals("saveExistingSnapshot")) {
                 arguments[0] = withQuota((OutputStream) arguments[0]);
+              } else if (method.getName().equals("list")
+                  && Thread.currentThread().getName().equals("dengine-backup")
+                  && nextListing.get() != null) {
+                return nextListing.getAndSet(null).call();
               }
               try {
                 Object result = method.invoke(target, arguments);

@@ -7,11 +7,13 @@ import dengine.embedded.backup.archive.Target;
 import dengine.engine.file.PortableFiles;
 import dengine.engine.spi.StorageException;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -173,6 +175,64 @@ final class BackupVolumeTest extends BackedUpNode {
     rejectsWrites = false;
     until(() -> problem().isEmpty() && reach(Path.of(lastFile())) >= missed);
     assertThat(backups()).containsAll(kept);
+  }
+
+  @Test
+  void anUncheckedFailureOfASurveyDoesNotEndTheBackups() throws IOException {
+    surveyWith(
+        () -> {
+          throw new DirectoryIteratorException(new IOException("Stale file handle"));
+        });
+
+    Files.delete(backups().getFirst());
+
+    until(() -> backups().size() == 1);
+  }
+
+  @Test
+  void aListingThatMissesAFileWhileItIsPublishedIsNoGap() throws IOException {
+    surveyWith(
+        () -> {
+          long missed = putAndArchive();
+          var _ = putAndArchive();
+          List<ArchiveFile> files = archive().files();
+          var hidden = files.stream().filter(it -> it.lastIndex() >= missed).toList().getFirst();
+          return files.stream().filter(it -> !it.equals(hidden)).map(archive()::pathOf).toList();
+        });
+
+    assertThat(status().getGaps()).isZero();
+    assertThat(backups()).hasSize(1);
+    assertThat(problem()).isEmpty();
+  }
+
+  /// Starts a node, lets one of its surveys see this listing, and waits for later surveys.
+  private void surveyWith(Callable<List<Path>> listing) {
+    gapInterval = SHORT;
+    start(continuous());
+    awaitListings(); // those of the first backup's retention
+    nextListing.set(listing);
+    until(() -> nextListing.get() == null);
+    awaitListings();
+  }
+
+  private void awaitListings() {
+    int before = disk.listings();
+    until(() -> disk.listings() > before + 5);
+  }
+
+  @Test
+  void aBackupThatIsDueAfterAStartDoesNotWaitForTheSurvey() throws IOException {
+    start(continuous());
+    stopSchedule.run();
+    var _ = backdate(backups().getFirst(), Duration.ofHours(2));
+
+    disk.hang();
+    startSchedule(scheduled());
+
+    until(() -> disk.hungCalls() == 1);
+    assertThat(summary().oldest()).isEmpty();
+    disk.respond();
+    until(() -> summary().oldest().isPresent());
   }
 
   /// Returns the moment since which the status says that the archive has no gap. Checks that some
