@@ -30,6 +30,7 @@ final class RecordPrefetchTest {
   private final AtomicLong time = new AtomicLong();
   private final RecordPrefetch prefetch = new RecordPrefetch(this::stored, time::get);
   private volatile Consumer<Bytes> onRead = key -> {};
+  private volatile byte @Nullable [] record;
 
   @Test
   void whileReadsWaitForTheDiskOtherThreadsReadTheKeysOfABatch() {
@@ -46,6 +47,39 @@ final class RecordPrefetchTest {
     prefetch.during(puts(), () -> assertThat(all).succeedsWithin(1, TimeUnit.MINUTES));
 
     assertThat(read).containsExactlyInAnyOrderElementsOf(KEYS);
+  }
+
+  @Test
+  void eachRecordIsReadOnceForABatchAndAgainForTheNext() {
+    sample(DISK_NANOS, 1);
+    AtomicInteger reads = new AtomicInteger();
+    onRead = key -> reads.incrementAndGet();
+
+    for (byte version = 1; version <= 3; version++) {
+      record = new byte[] {version};
+      prefetch.during(puts(), () -> KEYS.forEach(this::assertIsCurrent));
+
+      assertThat(reads.getAndSet(0)).isEqualTo(KEYS.size());
+    }
+    record = null;
+    assertIsCurrent(KEYS.getFirst());
+  }
+
+  @Test
+  void largeRecordsAreNotAllKept() {
+    sample(DISK_NANOS, 1);
+    record = new byte[RecordPrefetch.MAX_KEPT_BYTES];
+    AtomicInteger reads = new AtomicInteger();
+    Thread writer = Thread.currentThread();
+    onRead = key -> reads.addAndGet(Thread.currentThread().equals(writer) ? 1 : 0);
+
+    prefetch.during(puts(), () -> KEYS.forEach(this::assertIsCurrent));
+
+    assertThat(reads).hasValueGreaterThanOrEqualTo(KEYS.size() - 1);
+  }
+
+  private void assertIsCurrent(Bytes key) {
+    assertThat(prefetch.read(key)).isSameAs(record);
   }
 
   @Test
@@ -99,7 +133,7 @@ final class RecordPrefetchTest {
 
   private byte @Nullable [] stored(Bytes key) {
     onRead.accept(key);
-    return null;
+    return record;
   }
 
   private static TestBatch puts() {
