@@ -26,9 +26,9 @@ final class ArchiveTailTest {
 
   @Test
   void itBeginsAfterAMissingFileOrWithANewSeries() throws IOException {
-    var _ = script.add(3, 10);
+    script.add(3, 10);
     ArchiveFile middle = script.add(5, 20);
-    var _ = script.add(7, 30);
+    script.add(7, 30);
     assertBeginsAt(1);
     assertThat(tail.firstMoment(4)).contains(at(20));
 
@@ -36,7 +36,7 @@ final class ArchiveTailTest {
     assertBeginsAt(5);
 
     script.beginSeries(7);
-    var _ = script.add(9, 40);
+    script.add(9, 40);
     assertBeginsAt(7);
     assertThat(tail.firstMoment(10)).isEmpty();
   }
@@ -51,7 +51,7 @@ final class ArchiveTailTest {
       script.last = writer.last();
       large = writer.publish(List.of(new Mark(2, at(10))), at(10));
     }
-    var _ = script.add(5, 20);
+    script.add(5, 20);
     script.corrupt(large);
     assertBeginsAt(1);
 
