@@ -66,6 +66,10 @@ final class LostFiles {
     return missed;
   }
 
+  boolean hasLoss() {
+    return lastLoss.isPresent();
+  }
+
   /// A volume that is mounted brings older files, and hides those in its mount point.
   private boolean isAnotherVolume(Map<Path, Instant> present) {
     Instant newest = known.values().stream().max(Comparator.naturalOrder()).orElse(Instant.MIN);
@@ -88,7 +92,7 @@ final class LostFiles {
         .map(
             time ->
                 ("%s were found deleted or moved at %s; if that was a mistake, copy them back or"
-                        + " mount the volume of backup.directory")
+                        + " mount the volume of backup.directory, before the next scheduled backup")
                     .formatted(what, time.truncatedTo(ChronoUnit.SECONDS)))
         .orElse("");
   }

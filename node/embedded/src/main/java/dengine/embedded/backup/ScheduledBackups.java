@@ -404,7 +404,10 @@ public final class ScheduledBackups implements AutoCloseable {
         directory.retain(config.backupRetain(), saved.begun());
       }
       directory.retainAfterGaps(config.backupRetain(), saved.begun());
-      directory.trim(archiveIn(path), continuous.isPresent());
+      // A lost backup may be copied back. Erased data must not stay beyond the interval, though.
+      if (occasion == Occasion.SCHEDULE || !lostBackups.hasLoss()) {
+        directory.trim(archiveIn(path), continuous.isPresent());
+      }
       failure = "";
     } catch (IOException | RuntimeException e) {
       failed("backup-cleanup-failed", "old backups could not be deleted", path, e);

@@ -60,6 +60,24 @@ final class BackupVolumeTest extends BackedUpNode {
   }
 
   @Test
+  void aMovedBackupKeepsItsArchiveWhenItIsReplaced() throws IOException {
+    start(continuous());
+    Path first = backups().getFirst();
+    Instant before = replayableSince(first);
+    var _ = putAndArchive();
+    var _ = putAndArchive();
+    var files = archive().files();
+
+    Files.move(first, root.resolve("moved"));
+    until(() -> backups().size() == 1 && summary().oldest().filter(before::isBefore).isPresent());
+    Files.move(root.resolve("moved"), first);
+
+    until(() -> problem().isEmpty());
+    assertThat(archive().files()).containsAll(files);
+    assertThat(plan(first, new Target.Latest()).obstacle()).isEmpty();
+  }
+
+  @Test
   void retentionMovesTheOldestMomentAndIsNoLoss() throws IOException {
     gapInterval = SHORT;
     start(continuous().set("backup.interval", "1s").set("backup.retain", "2"));
