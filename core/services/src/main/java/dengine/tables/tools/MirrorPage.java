@@ -98,7 +98,8 @@ final class MirrorPage {
   }
 
   private OptionalLong checkOf(ChangeRecord record) {
-    return OptionalLong.of(record.origin() ^ selection);
+    // With the revision, or a typo in that would skip changes.
+    return OptionalLong.of(record.origin() ^ selection ^ Long.reverse(record.revision()));
   }
 
   private MirrorPosition position() {

@@ -218,7 +218,7 @@ public final class Mirrors {
       byte[] stored = rows.get(Keys.of(Keys.SCHEMA));
       if (stored == null) {
         return new InvalidRequestException(
-            "the cluster has no tables of a service with that name; see `dengine service list`");
+            "the cluster has no tables of a service " + service + "; see `dengine service list`");
       }
       Schema schema = Schema.decode(stored);
       return new InvalidRequestException(

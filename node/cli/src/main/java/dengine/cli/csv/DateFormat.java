@@ -83,10 +83,17 @@ record DateFormat(String order, String century) {
               + " --date-format MM/DD/YYYY");
     }
     if (readings.isEmpty()) {
-      throw Values.problem(
-          text, "is not a valid date" + (format == null || isPlain ? "" : " in --date-format"));
+      String where = format == null || isPlain ? "" : " in --date-format " + format.pattern();
+      throw Values.problem(text, "is not a valid date" + where);
     }
     return readings.iterator().next() + (date.group(5) == null ? "" : " " + date.group(5));
+  }
+
+  private String pattern() {
+    return String.join("/", order.split(""))
+        .replace("d", "DD")
+        .replace("m", "MM")
+        .replace("y", century.isEmpty() ? "YYYY" : century + "YY");
   }
 
   private Optional<LocalDate> read(List<String> parts) {

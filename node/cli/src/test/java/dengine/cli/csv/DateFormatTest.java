@@ -55,7 +55,7 @@ final class DateFormatTest {
           01/02/2027          |            | --date-format DD/MM/YYYY
           25.11.26            |            | --date-format DD/MM/20YY
           4-Mar-26            | dd-MMM-yy  | no century
-          11/25/2026          | DD/MM/YYYY | not a valid date in --date-format
+          11/25/2026          | DD/MM/YYYY | not a valid date in --date-format DD/MM/YYYY
           31.04.2026          |            | not a valid date
           4 Foo 2026          |            | not a valid date
           Monday 4 March 2026 |            | not a valid date

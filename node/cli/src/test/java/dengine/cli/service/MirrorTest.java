@@ -434,6 +434,19 @@ final class MirrorTest {
   }
 
   @Test
+  void aPositionWithAnotherRevisionIsNotContinued() {
+    start("data", MIRRORED);
+    book.submit(new Write(0, 1, KILOBYTE));
+    ChangePage first = book.changes("");
+    book.submit(new Write(1, 2, KILOBYTE));
+    long next = book.changes(first.position()).revision();
+
+    String mistyped = first.position().replaceFirst("\\d+", Long.toString(next));
+
+    assertThat(book.changes(mistyped).startOver().orElseThrow()).contains("mistyped");
+  }
+
+  @Test
   void theMetricsShowRowsRestartsAndTheLatestLag() {
     start("data", MIRRORED);
     var registry = new SimpleMeterRegistry();
