@@ -49,8 +49,8 @@ final class RouteGuardsTest {
     METRICS("GET /metrics"),
     OVERVIEW("GET /(ui/members)?"),
     /// Shows each user a part.
-    LIST("GET /ui/(tree|leases|lease|locks|access|services)"),
-    DATA("GET /ui/(key|history|rows|index-problems|timers|events|failed-events)"),
+    LIST("GET /ui/(leases|lease|locks|access|services)"),
+    DATA("GET /ui/(tree|key|history|rows|index-problems|timers|events|failed-events)"),
     EDIT("POST /ui/(put|delete)"),
     DESCRIPTION("GET /services/shop/openapi.json"),
     CALL("GET /services/shop/events|POST /services/shop/(commands/Order|queries/Count)");
