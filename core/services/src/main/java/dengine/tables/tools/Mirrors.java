@@ -40,7 +40,7 @@ public final class Mirrors {
 
   /// A mirror that has caught up waits this long for more changes. With a page for each batch, it
   /// would take CPU time from the commands.
-  private static final Duration LINGER = Duration.ofMillis(20);
+  private static final Duration LINGER = Duration.ofMillis(10);
 
   /// One that lags by more does not.
   private static final long MAX_LINGERING_BYTES = 256 << 10;

@@ -6,8 +6,8 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/// Remembers the mirrors that have a line in the audit log for the current minute. Each may read
-/// fifty pages a second, whose lines would be identical, and would displace all others.
+/// Remembers the mirrors that have a line in the audit log for the current minute. Each may read a
+/// hundred pages a second, whose lines would be identical, and would displace all others.
 /// Thread-safe.
 final class RecentReads {
   private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
