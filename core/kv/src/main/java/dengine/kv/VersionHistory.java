@@ -88,7 +88,6 @@ public final class VersionHistory {
   private volatile long compacted;
   private volatile long compactedAt;
   private volatile long published;
-  private volatile int generation;
   private volatile CountCache counts = new CountCache();
 
   // These belong to the thread that applies entries.
@@ -361,14 +360,6 @@ public final class VersionHistory {
     return published;
   }
 
-  /// A counter that increases whenever a snapshot replaces the store's state.
-  ///
-  /// @hidden
-  @ApiStatus.Internal
-  public int generation() {
-    return generation;
-  }
-
   /// The cached counts of the store's current state.
   ///
   /// @hidden
@@ -391,15 +382,6 @@ public final class VersionHistory {
   @ApiStatus.Internal
   public long oldestChanges() {
     return current.oldestChanges();
-  }
-
-  /// Checks that all changes from a revision on are recorded.
-  ///
-  /// @throws CompactedException with the oldest revision for which that is true
-  /// @hidden
-  @ApiStatus.Internal
-  public void requireChanges(long from) {
-    current.requireChanges(from);
   }
 
   /// Applies a client's compaction: drops the history before a revision. The revision itself can
@@ -479,21 +461,12 @@ public final class VersionHistory {
     current = current.withoutRecords();
   }
 
-  /// Restarts the history after a snapshot without one has replaced the store's state.
-  ///
-  /// @hidden
-  @ApiStatus.Internal
-  public void restart(long revision, long time) {
-    replace(new History(new MemoryChangeLog()), revision, time);
-  }
-
   /// Replaces the history after a snapshot has replaced the store's state. Call this before readers
   /// see the new state.
   ///
   /// @param restored the history of the snapshot, which is off if it had none
   /// @hidden
   @ApiStatus.Internal
-  @SuppressWarnings("NonAtomicVolatileUpdate") // only the applying thread writes it
   public void replace(History restored, long revision, long time) {
     // A store that was just opened has published nothing, but never restores an older snapshot.
     counts = counts.afterReplacement(Math.max(published, revision));
@@ -506,7 +479,6 @@ public final class VersionHistory {
     logReplacement(restored);
     continueWith(restored);
     published = revision;
-    generation++;
   }
 
   private void logReplacement(History restored) {
@@ -533,14 +505,5 @@ public final class VersionHistory {
   /// @throws CompactedException if it cannot
   public void require(long revision) {
     current.require(revision);
-  }
-
-  /// The cluster time up to which keys had expired at a revision without being removed; 0 if none
-  /// had.
-  ///
-  /// @hidden
-  @ApiStatus.Internal
-  public long expiredUntil(long revision) {
-    return current.expiredUntil(revision);
   }
 }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class StateStreamTest {
@@ -21,7 +22,11 @@ class StateStreamTest {
   private static final int FIRST_RECORD = StateOutput.HEADER_BYTES;
 
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-  private final StateOutput out = new StateOutput(bytes, REVISION, TIME);
+  private final StateOutput out;
+
+  StateStreamTest() throws IOException {
+    out = new StateOutput(bytes, REVISION, TIME, List.of());
+  }
 
   @Test
   void recordsAreReadBackHoweverTheirBytesArrive() throws IOException {
@@ -166,7 +171,7 @@ class StateStreamTest {
 
   private static byte[] one(long create, long mod, long version) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    StateOutput out = new StateOutput(bytes, REVISION, TIME);
+    StateOutput out = new StateOutput(bytes, REVISION, TIME, List.of());
     out.add("kv".getBytes(StandardCharsets.UTF_8), 0, 1, 1, create, mod, version, 0);
     out.finish();
     return bytes.toByteArray();

@@ -9,6 +9,7 @@ import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
 import dengine.api.WatchOptions;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.testing.SteppedExecution;
 import dengine.fixtures.TestSeed;
 import dengine.kv.apply.ExpiryBudget;
@@ -88,7 +89,8 @@ public abstract class WatchConformance extends ModelConformance {
               .withHistory(history, random.nextBoolean() ? 1 << 20 : 1 << (8 + random.nextInt(8)))
               .withBuffer(1 << random.nextInt(9), 1 << (6 + random.nextInt(12)))
               .withProgressInterval(INTERVAL);
-      watches = new Watches("watch", limits, 0, execution, execution, random);
+      watches =
+          new Watches("watch", limits, MemoryBudget.wholeHeap(), 0, execution, execution, random);
       follower.tell(watches.recorder());
     }
 

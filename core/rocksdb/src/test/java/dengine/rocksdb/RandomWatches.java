@@ -8,6 +8,7 @@ import dengine.api.RangeQuery;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.testing.SteppedExecution;
 import dengine.kv.KeyValueStore;
 import dengine.kv.dispatch.SharedChange;
@@ -38,7 +39,15 @@ final class RandomWatches {
     this.model = model;
     this.random = random;
     WatchLimits limits = WatchLimits.DEFAULT.withHistory(1 + random.nextInt(40), 1 << 20);
-    watches = new Watches("watch", limits, store.revision(), execution, execution, random);
+    watches =
+        new Watches(
+            "watch",
+            limits,
+            MemoryBudget.wholeHeap(),
+            store.revision(),
+            execution,
+            execution,
+            random);
     watches.readPastFrom(
         new PastChanges(
             store.history()::current,

@@ -11,6 +11,7 @@ import dengine.api.RangeQuery;
 import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.spi.StateMachine.View;
 import dengine.engine.spi.StorageException;
 import dengine.engine.testing.SteppedExecution;
@@ -139,7 +140,14 @@ class RepairTest {
     history.switchOn();
     try (RocksStore store = open();
         Watches watches =
-            new Watches("watch", WatchLimits.DEFAULT, KEYS, execution, execution, new Random(1))) {
+            new Watches(
+                "watch",
+                WatchLimits.DEFAULT,
+                MemoryBudget.wholeHeap(),
+                KEYS,
+                execution,
+                execution,
+                new Random(1))) {
       store.tell(watches.recorder());
       store.keepHistory(history);
       Watch watch = watches.watch(Watched.prefix(Bytes.of("/")), WatchOptions.DEFAULT).join();

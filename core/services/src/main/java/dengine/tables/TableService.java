@@ -17,8 +17,6 @@ import dengine.tables.call.CallObserver;
 import dengine.tables.call.CallOrigin;
 import dengine.tables.call.LocalResults;
 import dengine.tables.call.Outcome;
-import dengine.tables.call.Page;
-import dengine.tables.call.PendingTimer;
 import dengine.tables.call.ServiceEntry;
 import dengine.tables.call.ServiceTypes;
 import dengine.tables.feed.ConsumerCall;
@@ -466,14 +464,6 @@ public final class TableService<S, E> {
   /// Takes any request to the leader's runner.
   public CompletableFuture<Outcome> submit(Payload payload, Duration deadline) {
     return failing(() -> sender.submit(payload.encode(), null, deadline));
-  }
-
-  /// Reads a page of the pending timers, as a linearizable query.
-  public CompletableFuture<Page<PendingTimer>> timers(
-      Page.Request page, boolean onlyFailed, Duration deadline) {
-    return host.whenCurrent(
-        () -> CompletableFuture.completedFuture(host.timers(service.name(), page, onlyFailed)),
-        deadline);
   }
 
   private static <T> CompletableFuture<T> failing(Supplier<CompletableFuture<T>> start) {

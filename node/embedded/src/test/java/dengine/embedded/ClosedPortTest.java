@@ -27,12 +27,14 @@ final class ClosedPortTest {
         ClientServices.on(
                 port,
                 engine.requests(),
+                List.of(),
                 new MemberServices.Member(
                     engine.admin(),
                     engine.lifecycle(),
                     engine::status,
                     engine.node()::replicas,
-                    engine.client()),
+                    engine.client(),
+                    () -> 0),
                 ServiceOptions.DEFAULT)
             .close();
       }

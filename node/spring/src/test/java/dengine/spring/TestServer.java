@@ -14,6 +14,7 @@ import dengine.tls.NodeTls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
 /// A single-node cluster that serves remote clients.
 final class TestServer implements AutoCloseable {
@@ -38,12 +39,14 @@ final class TestServer implements AutoCloseable {
         ClientServices.on(
             transport,
             engine.requests(),
+            List.of(),
             new MemberServices.Member(
                 engine.admin(),
                 engine.lifecycle(),
                 engine::status,
                 engine.node()::replicas,
-                engine.client()),
+                engine.client(),
+                () -> 0),
             ServiceOptions.DEFAULT);
   }
 

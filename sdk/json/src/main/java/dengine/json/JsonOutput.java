@@ -103,11 +103,6 @@ final class JsonOutput {
     put(value.getBytes(StandardCharsets.UTF_8));
   }
 
-  /// The number of bytes so far.
-  long length() {
-    return size;
-  }
-
   /// @param literal only ASCII
   void literal(String literal) {
     separate();

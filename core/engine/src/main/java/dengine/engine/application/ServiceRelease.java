@@ -63,11 +63,8 @@ public final class ServiceRelease {
   }
 
   /// Describes a release by the features of each of its services.
-  public static ServiceRelease of(Map<String, Set<Integer>> features, Collection<Trait> traits) {
-    return of(features, traits, Set.of());
-  }
-
-  /// The same with *details*: hashes that neither name the release nor make it newer than another.
+  ///
+  /// @param details hashes that neither name the release nor make it newer than another
   public static ServiceRelease of(
       Map<String, Set<Integer>> features, Collection<Trait> traits, Set<Integer> details) {
     SortedMap<String, int[]> services = new TreeMap<>();

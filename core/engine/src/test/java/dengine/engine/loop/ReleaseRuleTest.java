@@ -24,7 +24,8 @@ final class ReleaseRuleTest {
   private static final ServiceRelease SECOND = shop(1, 2);
   private static final ServiceRelease THIRD = shop(1, 2, 3);
   private static final ServiceRelease BRANCH = shop(1, 4);
-  private static final ServiceRelease SERVER = ServiceRelease.of(Map.of(), Set.of(Trait.SERVER));
+  private static final ServiceRelease SERVER =
+      ServiceRelease.of(Map.of(), Set.of(Trait.SERVER), Set.of());
 
   private final PeerReports reports = new PeerReports();
   private final MemberReleases releases = new MemberReleases(1, reports);
@@ -128,10 +129,10 @@ final class ReleaseRuleTest {
   }
 
   private static ServiceRelease shopThat(Trait trait, Integer... features) {
-    return ServiceRelease.of(Map.of("shop", Set.of(features)), Set.of(trait));
+    return ServiceRelease.of(Map.of("shop", Set.of(features)), Set.of(trait), Set.of());
   }
 
   private static ServiceRelease shop(Integer... features) {
-    return ServiceRelease.of(Map.of("shop", Set.of(features)), Set.of());
+    return ServiceRelease.of(Map.of("shop", Set.of(features)), Set.of(), Set.of());
   }
 }

@@ -71,21 +71,6 @@ public final class Watches implements AutoCloseable {
   private volatile boolean permissionsChanged;
   private volatile boolean closed;
 
-  /// Creates an instance without watches. Buffers are sized for the whole heap.
-  ///
-  /// @param name of the worker's thread
-  /// @param revision of the store: history begins after it
-  /// @param random varies the time between progress events
-  public Watches(
-      String name,
-      WatchLimits limits,
-      long revision,
-      Clock clock,
-      Execution execution,
-      RandomGenerator random) {
-    this(name, limits, MemoryBudget.wholeHeap(), revision, clock, execution, random);
-  }
-
   /// Creates an instance without watches.
   ///
   /// @param name the name of the worker's thread

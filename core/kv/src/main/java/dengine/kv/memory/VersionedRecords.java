@@ -31,10 +31,6 @@ final class VersionedRecords {
 
   private final Consumer<Throwable> corruption;
 
-  VersionedRecords() {
-    this(unused -> {});
-  }
-
   /// @param corruption is told about a corrupt row before the access to it fails
   VersionedRecords(Consumer<Throwable> corruption) {
     this.corruption = corruption;

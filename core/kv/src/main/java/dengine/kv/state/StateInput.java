@@ -10,7 +10,6 @@ import dengine.kv.history.HistoryHeader;
 import dengine.kv.history.LoggedChange;
 import dengine.kv.history.Position;
 import dengine.kv.lease.LeaseTable;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -33,7 +32,7 @@ public final class StateInput {
   private static final int BUFFER_BYTES = 1 << 16;
   private static final int VERSION_AT = StateOutput.HEADER_BYTES - 17;
 
-  private InputStream in;
+  private final InputStream in;
   private final long revision;
   private final StateDigest digest = new StateDigest();
   private final byte[] buffer = new byte[BUFFER_BYTES];
@@ -246,19 +245,6 @@ public final class StateInput {
     digest.add(source, sourceAt, keyLength, valueLength, create, mod, version, deadline);
     records++;
     return true;
-  }
-
-  /// Makes an earlier record the current one again, for readers that need another order. Only after
-  /// the end of the stream.
-  ///
-  /// @param record the stream between the [#position] before and after [#next()] read it
-  public void reread(byte[] record) throws IOException {
-    if (!ended) {
-      throw new IllegalStateException("a record was reread before the end of the stream");
-    }
-    in = new ByteArrayInputStream(record);
-    from = upTo;
-    readRecord(false);
   }
 
   /// The current record's key, directly followed by its value. [#next()] overwrites the array.

@@ -73,17 +73,12 @@ public final class StateOutput {
   private long records;
   private long leasesDigest;
   private final long revision;
-  private HistoryView history = HistoryView.EMPTY;
+  private final HistoryView history;
 
-  /// Writes the header of a state without leases.
+  /// Writes the header, and the leases.
   ///
   /// @param revision of the store: index of the last applied entry
   /// @param time cluster time of that entry in milliseconds
-  public StateOutput(OutputStream out, long revision, long time) {
-    this(out, revision, time, VERSION);
-  }
-
-  /// Writes the header, and the leases.
   public StateOutput(OutputStream out, long revision, long time, List<LeaseTable.Stored> leases)
       throws IOException {
     this(out, revision, time, leases, HistoryView.EMPTY);
@@ -97,8 +92,14 @@ public final class StateOutput {
       List<LeaseTable.Stored> leases,
       HistoryView history)
       throws IOException {
-    this(out, revision, time, hasContent(history) ? WITH_HISTORY : version(leases));
+    this.out = out;
+    this.revision = revision;
     this.history = history;
+    System.arraycopy(MAGIC, 0, buffer, 0, MAGIC.length);
+    buffer[MAGIC.length] = hasContent(history) ? WITH_HISTORY : version(leases);
+    BigEndian.LONG.set(buffer, MAGIC.length + 1, revision);
+    BigEndian.LONG.set(buffer, MAGIC.length + 9, time);
+    end = HEADER_BYTES;
     for (LeaseTable.Stored lease : leases) {
       ensureSpace(LEASE_BYTES);
       byte[] cache = lease.session();
@@ -125,16 +126,6 @@ public final class StateOutput {
   private static byte version(List<LeaseTable.Stored> leases) {
     boolean hasSessions = leases.stream().anyMatch(lease -> lease.session().length > 0);
     return hasSessions ? WITH_SESSIONS : leases.isEmpty() ? VERSION : WITH_LEASES;
-  }
-
-  private StateOutput(OutputStream out, long revision, long time, byte version) {
-    this.out = out;
-    this.revision = revision;
-    System.arraycopy(MAGIC, 0, buffer, 0, MAGIC.length);
-    buffer[MAGIC.length] = version;
-    BigEndian.LONG.set(buffer, MAGIC.length + 1, revision);
-    BigEndian.LONG.set(buffer, MAGIC.length + 9, time);
-    end = HEADER_BYTES;
   }
 
   /// Writes the next record; keys must ascend.

@@ -48,6 +48,7 @@ final class CatchUpTest {
       new Watches(
           "watch",
           WatchLimits.DEFAULT.withHistory(4, 1 << 30),
+          MemoryBudget.wholeHeap(),
           0,
           execution,
           execution,

@@ -8,6 +8,7 @@ import dengine.api.WatchEvent;
 import dengine.api.WatchOptions;
 import dengine.engine.spi.Clock;
 import dengine.engine.spi.Execution;
+import dengine.engine.spi.MemoryBudget;
 import dengine.kv.TestBatch;
 import dengine.kv.command.Command;
 import dengine.kv.memory.KvStore;
@@ -35,6 +36,7 @@ final class OvertakenWatchesTest {
       new Watches(
           "watch",
           WatchLimits.DEFAULT.withHistory(HISTORY, 1 << 20).withBuffer(1 << 16, 1 << 24),
+          MemoryBudget.wholeHeap(),
           0,
           Clock.SYSTEM,
           Execution.THREADS,

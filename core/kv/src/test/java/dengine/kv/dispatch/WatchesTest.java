@@ -10,6 +10,7 @@ import dengine.api.Watch;
 import dengine.api.WatchEvent;
 import dengine.api.WatchEvent.Reason;
 import dengine.api.WatchOptions;
+import dengine.engine.spi.MemoryBudget;
 import dengine.engine.testing.SteppedExecution;
 import dengine.kv.TestBatch;
 import dengine.kv.apply.TransactionCommand;
@@ -46,7 +47,9 @@ final class WatchesTest {
   private Watches watches;
 
   private void open(WatchLimits limits) {
-    watches = new Watches("watch", limits, 0, execution, execution, new Random(1));
+    watches =
+        new Watches(
+            "watch", limits, MemoryBudget.wholeHeap(), 0, execution, execution, new Random(1));
     store.tell(watches.recorder());
   }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class OrderedIndexTest {
 
-  private final VersionedRecords records = new VersionedRecords();
+  private final VersionedRecords records = new VersionedRecords(unused -> {});
   private final OrderedIndex index = new OrderedIndex(records);
   private final TreeMap<Bytes, Integer> model = new TreeMap<>();
   private final EncodedCommand command = new EncodedCommand();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /// thread here.
 class PinnedReadersTest {
 
-  private final VersionedRecords records = new VersionedRecords();
+  private final VersionedRecords records = new VersionedRecords(unused -> {});
   private final HashIndex index = new HashIndex(records);
   private final Pins pins = new Pins();
   private final StoreWriter writer = new StoreWriter(records, index, 1, ExpiryBudget.DEFAULT);

@@ -18,14 +18,7 @@ public final class Callbacks {
     }
   }
 
-  /// Like [#requireSurvivable(Throwable)], and logs which command stops the node.
-  public static void requireSurvivable(Throwable thrown, FailureLog log, Supplier<String> command) {
-    if (isFatal(thrown)) {
-      logFatal(thrown, log, command);
-      throw (Error) thrown;
-    }
-  }
-
+  /// Logs which command stops the node.
   public static void logFatal(Throwable thrown, FailureLog log, Supplier<String> command) {
     log.report(
         "command-stops-node",

@@ -141,14 +141,6 @@ public final class SessionTable {
     return session == null ? 0 : session.declined;
   }
 
-  /// Each caller's [#lastDeclined], unless it is 0.
-  Map<Long, Long> declined() {
-    Map<Long, Long> all = new TreeMap<>();
-    sessions.forEach((id, session) -> all.put(id, session.declined));
-    all.values().removeIf(number -> number == 0);
-    return all;
-  }
-
   /// Forgets the session that was used least recently. There must be one.
   public void evictOldest() {
     long evicted = recency.removeFirst();

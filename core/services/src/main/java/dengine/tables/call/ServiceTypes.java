@@ -69,12 +69,9 @@ public final class ServiceTypes<S, E> {
   private final Map<Class<?>, Json<@Nullable Object>> queryResults = new HashMap<>();
   private volatile @Nullable NullRules nullRules;
 
-  /// @throws IllegalArgumentException if a type is not supported
-  public ServiceTypes(Service<S, E> service) {
-    this(service.parts());
-  }
-
   /// Takes a copy of a service's parts, which must not change afterwards.
+  ///
+  /// @throws IllegalArgumentException if a type is not supported
   public ServiceTypes(ServiceParts<S, E, Context<E>> parts) {
     this.parts = parts;
     this.observer = new CallObserver(parts.name);
@@ -353,11 +350,8 @@ public final class ServiceTypes<S, E> {
   }
 
   /// The outcome of a request for which the service has thrown anything else.
-  public static Outcome failed(String request, Throwable bug) {
-    return failed(request, bug, "a node");
-  }
-
-  /// Like [#failed(String, Throwable)], for a failure that only one node has logged.
+  ///
+  /// @param node names the node that has logged the failure
   public static Outcome failed(String request, Throwable bug, String node) {
     return new Outcome.Failed(
         "the service threw %s for %s; see the log of %s"

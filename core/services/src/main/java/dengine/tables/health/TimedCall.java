@@ -3,7 +3,6 @@ package dengine.tables.health;
 import dengine.tables.call.CallObserver;
 import dengine.tables.call.Outcome;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A command or a query on the node that has received it. When it ends, it is counted, and a slow
@@ -36,19 +35,6 @@ public final class TimedCall {
   /// Ends the call when a future completes, and returns that future.
   public CompletableFuture<Outcome> track(CompletableFuture<Outcome> outcome) {
     var unused = outcome.whenComplete(this::end);
-    return outcome;
-  }
-
-  /// Ends the call when a blocking method does.
-  public Outcome await(Supplier<Outcome> blocking) {
-    Outcome outcome;
-    try {
-      outcome = blocking.get();
-    } catch (Throwable failure) {
-      end(null, failure);
-      throw failure;
-    }
-    end(outcome, null);
     return outcome;
   }
 

@@ -64,11 +64,6 @@ public record SchemaPath(String text) {
     return text.startsWith(KEY, table().length());
   }
 
-  /// Whether this is one of the types that a table's rows have had.
-  public boolean isRow() {
-    return ROW.matcher(text).matches();
-  }
-
   /// Whether this is the type of a table's rows, or a part of it.
   boolean isInRow() {
     return ROW.matcher(text).lookingAt();

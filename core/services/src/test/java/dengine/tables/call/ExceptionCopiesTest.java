@@ -122,8 +122,8 @@ final class ExceptionCopiesTest {
   }
 
   private static Throwable copy(Service<?, ?> leader, Service<?, ?> follower, Throwable thrown) {
-    return new ServiceTypes<>(follower)
-        .exceptions.decode(new ServiceTypes<>(leader).exceptions.encode(thrown));
+    return new ServiceTypes<>(follower.parts())
+        .exceptions.decode(new ServiceTypes<>(leader.parts()).exceptions.encode(thrown));
   }
 
   private static List<String> chain(Throwable first) {
@@ -177,7 +177,7 @@ final class ExceptionCopiesTest {
 
   @Test
   void aNameInAMessageRunsNoCode() {
-    var copies = new ServiceTypes<>(SERVICE).exceptions;
+    var copies = new ServiceTypes<>(SERVICE.parts()).exceptions;
     String json = new String(copies.encode(new ArithmeticException()), StandardCharsets.UTF_8);
     for (String name : List.of(Bystander.class.getName(), "java.lang.Thread", "no.Such", "[I")) {
       byte[] changed =
@@ -325,7 +325,7 @@ final class ExceptionCopiesTest {
     Logger logger = Logger.getLogger(FailureLog.class.getName());
     logger.setFilter(line -> !lines.add(line.getMessage()));
     try {
-      assertThat(new ServiceTypes<>(SERVICE).exceptions.encode(thrown)).isNotNull();
+      assertThat(new ServiceTypes<>(SERVICE.parts()).exceptions.encode(thrown)).isNotNull();
     } finally {
       logger.setFilter(null);
     }
@@ -339,7 +339,7 @@ final class ExceptionCopiesTest {
 
   @Test
   void inARollingUpgradeNeitherReleaseAcceptsTheOtherOnesCopy() throws IOException {
-    var copies = new ServiceTypes<>(SERVICE).exceptions;
+    var copies = new ServiceTypes<>(SERVICE.parts()).exceptions;
     Json<Chain> released = Json.variants(Chain.class);
     var link = new OldLink(List.of(RuntimeException.class.getName()), "bug", Map.of());
 
@@ -369,7 +369,7 @@ final class ExceptionCopiesTest {
     Codec<BusyException> working = Codec.of(it -> new byte[0], bytes -> new BusyException());
     var failing = SERVICE.exception(BusyException.class, broken);
 
-    assertThat(new ServiceTypes<>(failing).exceptions.encode(new BusyException())).isNull();
+    assertThat(new ServiceTypes<>(failing.parts()).exceptions.encode(new BusyException())).isNull();
     assertThat(copy(SERVICE.exception(BusyException.class, working), failing, new BusyException()))
         .isNull();
   }

@@ -93,6 +93,6 @@ final class ReleaseOrderTest {
   }
 
   private static ServiceRelease features(Definition<?, ?> release) {
-    return ServiceRelease.of(ServiceFeatures.of(List.of(release)), Set.of());
+    return ServiceRelease.of(ServiceFeatures.of(List.of(release)), Set.of(), Set.of());
   }
 }

@@ -117,7 +117,8 @@ final class ServiceFeaturesTest {
 
   /// As a peer receives it.
   private static ServiceRelease release(Service<?, ?> service) {
-    var sent = ServiceRelease.of(ServiceFeatures.of(List.of(Definition.of(service))), Set.of());
+    var sent =
+        ServiceRelease.of(ServiceFeatures.of(List.of(Definition.of(service))), Set.of(), Set.of());
     ServiceRelease received = ServiceRelease.decode(sent.encode()).orElseThrow();
     assertThat(received.services()).containsExactly(service.name());
     return received;

@@ -12,6 +12,7 @@ import dengine.cli.context.GrpcConnector;
 import dengine.etcd.bolt.BoltWriter;
 import dengine.etcd.bolt.BoltWriter.Bucket;
 import dengine.etcd.call.LeaseIds;
+import dengine.etcd.sort.ScratchSpace;
 import dengine.fixtures.TestPorts;
 import dengine.kv.access.InitialRules;
 import dengine.proto.etcd.KeyValue;
@@ -152,7 +153,9 @@ final class UnusualSnapshotsTest {
     Path file = directory.resolve("etcd.db");
     Bucket leaseBucket = bucket(LongStream.of(leases).mapToObj(this::lease).toList());
     try (OutputStream out = Files.newOutputStream(file)) {
-      new BoltWriter(Map.of("key", bucket(records), "lease", leaseBucket, "auth", auth))
+      new BoltWriter(
+              Map.of("key", bucket(records), "lease", leaseBucket, "auth", auth),
+              new ScratchSpace(Path.of(""), Long.MAX_VALUE, 0, unused -> 0))
           .writeTo(out);
     }
     String made = directory.resolve("made").toString();

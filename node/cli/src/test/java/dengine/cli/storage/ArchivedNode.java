@@ -50,7 +50,8 @@ final class ArchivedNode {
   }
 
   static void writeBackup(Path backup, long cluster, long revision) throws IOException {
-    writeBackup(backup, cluster, revision, out -> new StateOutput(out, revision, 0).finish());
+    writeBackup(
+        backup, cluster, revision, out -> new StateOutput(out, revision, 0, List.of()).finish());
   }
 
   static void writeBackup(

@@ -399,7 +399,7 @@ final class FileCommandsTest {
     Path state = data.resolve("state");
     try (RocksStore store = RocksStore.open(RocksOptions.of(state))) {
       ByteArrayOutputStream empty = new ByteArrayOutputStream();
-      new StateOutput(empty, 7, 0).finish();
+      new StateOutput(empty, 7, 0, List.of()).finish();
       store.restore(new ByteArrayInputStream(empty.toByteArray()), 7, 0);
     }
     assertThat(shell.run("log", "verify", data.toString())).isZero();

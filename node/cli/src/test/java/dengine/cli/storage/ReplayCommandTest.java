@@ -102,7 +102,7 @@ final class ReplayCommandTest {
   @Test
   void aStateOfAnotherRevisionIsNotApproved() {
     ArchivedNode.writeBackup(
-        result, ArchivedNode.CLUSTER, 5, out -> new StateOutput(out, 4, 0).finish());
+        result, ArchivedNode.CLUSTER, 5, out -> new StateOutput(out, 4, 0, List.of()).finish());
 
     assertThat(shell.run("snapshot", "verify", result.toString())).isEqualTo(74);
     assertThat(shell.err).contains("revision 4 instead of 5");
@@ -116,7 +116,7 @@ final class ReplayCommandTest {
         ArchivedNode.CLUSTER,
         5,
         out -> {
-          var state = new StateOutput(out, 5, 0);
+          var state = new StateOutput(out, 5, 0, List.of());
           byte[] marker = RowSpace.MARKER.unsafeArray();
           byte[] head = RowSpace.prefix("shop");
           long deadline = hasServices ? RowSpace.MARKER_DEADLINE : 0;

@@ -297,14 +297,6 @@ public record ServerConfig(
     return Files.isRegularFile(file) && !ConfigFile.read(file, new ArrayList<>()).isEmpty();
   }
 
-  /// The environment variable for a key: `DENGINE__CLUSTER__NODE_ID` for `cluster.node_id`.
-  ///
-  /// @hidden
-  @ApiStatus.Internal
-  public static String variable(String key) {
-    return Environment.variable(key);
-  }
-
   /// Formats the members as the environment variable and `--initial-cluster` expect them.
   public static String text(List<ClusterMember> members) {
     return InitialCluster.text(members);

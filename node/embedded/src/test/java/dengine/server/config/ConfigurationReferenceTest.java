@@ -42,7 +42,7 @@ final class ConfigurationReferenceTest {
       String variable = "DENGINE__" + setting.key().toUpperCase(Locale.ROOT).replace(".", "__");
       List<ConfigProblem> problems = new ArrayList<>();
 
-      assertThat(ServerConfig.variable(setting.key())).isEqualTo(variable);
+      assertThat(Environment.variable(setting.key())).isEqualTo(variable);
       assertThat(Environment.read(Map.of(variable, "1"), problems)).containsOnlyKeys(setting.key());
       assertThat(problems).isEmpty();
     }

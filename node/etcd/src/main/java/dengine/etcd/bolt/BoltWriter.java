@@ -52,11 +52,6 @@ public final class BoltWriter {
   private final long root;
   private final long pages;
 
-  /// Lays out a file that is small enough to need no temporary files.
-  public BoltWriter(Map<String, Bucket> buckets) throws IOException {
-    this(buckets, ScratchSpace.MEMORY);
-  }
-
   /// Lays the file out.
   public BoltWriter(Map<String, Bucket> buckets, ScratchSpace scratch) throws IOException {
     this.buckets = new TreeMap<>(buckets);

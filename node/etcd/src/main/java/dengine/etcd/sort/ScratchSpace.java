@@ -22,10 +22,6 @@ public record ScratchSpace(
   /// Several log files of the default size.
   private static final long RESERVED_BYTES = 256L << 20;
 
-  /// Sorts everything in memory.
-  public static final ScratchSpace MEMORY =
-      new ScratchSpace(Path.of(""), Long.MAX_VALUE, 0, unused -> 0);
-
   /// The temporary files would leave too little free disk space.
   public static final class Full extends IOException {
     private static final long serialVersionUID = 1;

@@ -3,6 +3,7 @@ package dengine.etcd.bolt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dengine.etcd.bolt.BoltWriter.Bucket;
+import dengine.etcd.sort.ScratchSpace;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -81,7 +82,8 @@ final class BoltFileTest {
 
   private Path write(Map<String, Bucket> buckets) throws IOException {
     Path path = Files.createTempFile(directory, "bolt", ".db");
-    BoltWriter writer = new BoltWriter(buckets);
+    BoltWriter writer =
+        new BoltWriter(buckets, new ScratchSpace(Path.of(""), Long.MAX_VALUE, 0, unused -> 0));
     try (OutputStream out = Files.newOutputStream(path)) {
       writer.writeTo(out);
     }

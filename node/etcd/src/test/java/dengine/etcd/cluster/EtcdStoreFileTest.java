@@ -64,7 +64,8 @@ final class EtcdStoreFileTest {
 
   @Test
   void theFileIsTheSameWhetherItIsSortedInMemoryOrOnDisk() throws IOException {
-    assertThat(checksum(ScratchSpace.MEMORY)).isEqualTo(CHECKSUM);
+    var memory = new ScratchSpace(Path.of(""), Long.MAX_VALUE, 0, unused -> 0);
+    assertThat(checksum(memory)).isEqualTo(CHECKSUM);
     assertThat(checksum(new ScratchSpace(directory, 4096, 0, unused -> 1L << 40)))
         .isEqualTo(CHECKSUM);
     assertThat(directory).isEmptyDirectory();

@@ -40,11 +40,6 @@ public final class PeerSecurity implements ConnectionTrust, AutoCloseable {
     return Optional.ofNullable(certificates);
   }
 
-  /// Whether connections to peers are encrypted, the first attempts at least.
-  public boolean connectsByTls() {
-    return certificates != null && certificates.mode().connectsByTls();
-  }
-
   /// Prepares a channel to a peer. Looks its name up, and so may block.
   ///
   /// @param address `host:port`

@@ -33,11 +33,6 @@ public final class ClientServices implements AutoCloseable {
   private final List<ServerServiceDefinition> forClients;
 
   /// Creates the services without registering them.
-  public ClientServices(MemberServices members, RequestService requests, ServiceOptions options) {
-    this(members, requests, List.of(), options);
-  }
-
-  /// Also serves the callers of the application's services.
   public ClientServices(
       MemberServices members,
       RequestService requests,
@@ -87,16 +82,6 @@ public final class ClientServices implements AutoCloseable {
   }
 
   /// Creates all services and registers them with a transport.
-  public static ClientServices on(
-      GrpcTransport transport,
-      RequestService requests,
-      MemberServices.Member member,
-      ServiceOptions options) {
-    return on(transport, requests, List.of(), member, options);
-  }
-
-  /// Like [#on(GrpcTransport, RequestService, MemberServices.Member, ServiceOptions)], with the
-  /// application's services.
   public static ClientServices on(
       GrpcTransport transport,
       RequestService requests,

@@ -61,18 +61,7 @@ public final class MemberServices implements AutoCloseable {
       Supplier<NodeStatus> status,
       Supplier<ReplicaStatus> replicas,
       @Nullable CallerAware users,
-      LongSupplier clusterIdentity) {
-
-    /// A member of a cluster without an identity.
-    public Member(
-        Admin admin,
-        Lifecycle lifecycle,
-        Supplier<NodeStatus> status,
-        Supplier<ReplicaStatus> replicas,
-        @Nullable CallerAware users) {
-      this(admin, lifecycle, status, replicas, users, () -> 0);
-    }
-  }
+      LongSupplier clusterIdentity) {}
 
   /// What the services need from the port, which a simulation replaces.
   ///

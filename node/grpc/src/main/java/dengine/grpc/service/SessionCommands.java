@@ -43,10 +43,6 @@ import org.jspecify.annotations.Nullable;
 /// @param service null if the node runs no service
 record SessionCommands(ServiceOptions options, @Nullable ReplicatedServiceCalls service) {
 
-  SessionCommands(ServiceOptions options) {
-    this(options, null);
-  }
-
   /// A started command: its result, and how the result is written.
   record Started<T>(CompletableFuture<T> result, BiConsumer<Reply.Builder, T> writer) {}
 

@@ -69,6 +69,7 @@ public final class FakeNode implements AutoCloseable {
         ClientServices.on(
             transport,
             new FakeService(store),
+            List.of(),
             new MemberServices.Member(
                 withReadIndex(admin),
                 lifecycle,

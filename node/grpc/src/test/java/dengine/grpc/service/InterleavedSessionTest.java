@@ -137,7 +137,7 @@ public class InterleavedSessionTest {
     return new SessionStream(
         call,
         new RequestPipelines(new FakeService(store), ServiceOptions.DEFAULT, new RequestCounter()),
-        new SessionCommands(ServiceOptions.DEFAULT),
+        new SessionCommands(ServiceOptions.DEFAULT, null),
         network,
         new RequestMemory(),
         ended -> {});

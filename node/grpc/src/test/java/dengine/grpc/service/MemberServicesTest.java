@@ -140,7 +140,8 @@ final class MemberServicesTest {
             new FakeLifecycle(1),
             FakeNode::status,
             () -> FakeNode.replicas(ClusterVersion.OLDEST),
-            null);
+            null,
+            () -> 0);
     opened.add(MemberServices.on(transport, member, ServiceOptions.DEFAULT));
     return transport.address();
   }

@@ -32,7 +32,7 @@ final class SessionMemoryTest {
           call,
           new RequestPipelines(
               new FakeService(store), ServiceOptions.DEFAULT, new RequestCounter()),
-          new SessionCommands(ServiceOptions.DEFAULT),
+          new SessionCommands(ServiceOptions.DEFAULT, null),
           Runnable::run,
           memory,
           ended -> {});

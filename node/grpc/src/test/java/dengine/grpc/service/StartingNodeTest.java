@@ -84,12 +84,14 @@ final class StartingNodeTest {
         ClientServices.on(
             transport,
             new FakeService(store),
+            List.of(),
             new MemberServices.Member(
                 new FakeAdmin(),
                 new FakeLifecycle(1),
                 FakeNode::status,
                 () -> FakeNode.replicas(ClusterVersion.OLDEST),
-                null),
+                null,
+                () -> 0),
             ServiceOptions.DEFAULT)) {
       transport.server().expectServices(false);
       assertThat(server.listMembers(ListMembersRequest.getDefaultInstance()).getLeaderId())

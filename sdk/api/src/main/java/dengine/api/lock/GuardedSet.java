@@ -43,12 +43,6 @@ public final class GuardedSet<T> implements Iterable<T> {
     }
   }
 
-  public boolean contains(T element) {
-    try (var held = lock.hold()) {
-      return elements.contains(element);
-    }
-  }
-
   /// Returns the oldest element, or null if there is none.
   public @Nullable T peek() {
     try (var held = lock.hold()) {

@@ -252,7 +252,7 @@ public final class CallDispatcher {
   }
 
   /// The server accepted the session and takes commands.
-  void ready(Endpoint endpoint, Welcome welcome) {
+  void ready(Welcome welcome) {
     routing.welcome(welcome);
     if (replacements != routing.replacements()) {
       replacements = routing.replacements();

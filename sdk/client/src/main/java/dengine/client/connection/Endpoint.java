@@ -279,7 +279,7 @@ final class Endpoint {
     maxValueBytes = welcome.getMaxValueBytes();
     LOGGER.log(
         System.Logger.Level.DEBUG, "connected address={0} node={1}", address, welcome.getNodeId());
-    owner.ready(this, welcome);
+    owner.ready(welcome);
   }
 
   /// Returns false if it has closed the session.

@@ -45,9 +45,9 @@ public final class StateTarget implements Target {
   public List<byte[]> seeds() {
     try {
       ByteArrayOutputStream none = new ByteArrayOutputStream();
-      new StateOutput(none, REVISION, TIME).finish();
+      new StateOutput(none, REVISION, TIME, List.of()).finish();
       ByteArrayOutputStream some = new ByteArrayOutputStream();
-      StateOutput state = new StateOutput(some, REVISION, TIME);
+      StateOutput state = new StateOutput(some, REVISION, TIME, List.of());
       byte[] content = "a key and its value".getBytes(StandardCharsets.UTF_8);
       state.add(content, 0, 1, 0, 1, 1, 1, 0);
       state.add(content, 0, 5, 7, 3, 900, 12, 77_000);

@@ -10,6 +10,8 @@ import dengine.kv.VersionHistory;
 import dengine.kv.command.Action;
 import dengine.kv.command.CommandEncoder;
 import dengine.kv.command.LogCommand;
+import dengine.kv.history.History;
+import dengine.kv.history.MemoryChangeLog;
 import dengine.kv.watch.WatchLimits;
 import dengine.proto.etcd.Event;
 import dengine.proto.etcd.WatchCreateRequest;
@@ -114,7 +116,7 @@ final class WatchWorkload implements SystemUnderTest.Workload, WatchedNode.Liste
   @Override
   public void installing(WatchedNode node) {
     if (bug == Bug.HISTORY_RESTARTS_DURING_AN_INSTALL) {
-      node.store.history().restart(node.position(), 0);
+      node.store.history().replace(new History(new MemoryChangeLog()), node.position(), 0);
     }
     for (int i = 0; i < 4 && start <= node.position(); i++) {
       Watch watch = new Watch(node, randomRevision(node));

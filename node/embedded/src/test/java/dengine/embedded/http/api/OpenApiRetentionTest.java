@@ -27,7 +27,7 @@ final class OpenApiRetentionTest {
   }
 
   private static String documentOf(Service<?, ?> service) {
-    return new OpenApi(new ServiceTypes<>(service), NumberStyle.NUMBER, false)
+    return new OpenApi(new ServiceTypes<>(service.parts()), NumberStyle.NUMBER, false)
         .document()
         .toString();
   }

@@ -25,7 +25,7 @@ public final class ReplicaFormats {
   private static final Membership MEMBERS = Membership.of(1, 2);
   private static final int HEADER_BYTES = 9;
   private static final ServiceRelease RELEASE =
-      ServiceRelease.of(Map.of("shop", Set.of(1, 2)), Set.of(ServiceRelease.Trait.EAGER));
+      ServiceRelease.of(Map.of("shop", Set.of(1, 2)), Set.of(ServiceRelease.Trait.EAGER), Set.of());
   private static final ApplicationCode APPLICATION =
       new ApplicationCode() {
         @Override

@@ -1,9 +1,11 @@
 package dengine.etcd.bolt;
 
+import dengine.etcd.sort.ScratchSpace;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
@@ -18,7 +20,8 @@ public final class BoltPages {
   /// Writes a file, and cuts its pages to the smallest size, in which their content must fit.
   public static byte[] write(Map<String, BoltWriter.Bucket> buckets) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    new BoltWriter(buckets).writeTo(out);
+    new BoltWriter(buckets, new ScratchSpace(Path.of(""), Long.MAX_VALUE, 0, unused -> 0))
+        .writeTo(out);
     byte[] written = out.toByteArray();
     ByteBuffer file =
         ByteBuffer.allocate(written.length / WRITTEN_PAGE * PAGE).order(ByteOrder.LITTLE_ENDIAN);

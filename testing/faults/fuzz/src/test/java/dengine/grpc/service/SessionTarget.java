@@ -43,7 +43,7 @@ public final class SessionTarget implements Target {
 
   private final RequestPipeline pipeline =
       RequestPipeline.uncounted(SERVICE, Caller.NOBODY, "", Duration.ofSeconds(1));
-  private final SessionCommands commands = new SessionCommands(ServiceOptions.DEFAULT);
+  private final SessionCommands commands = new SessionCommands(ServiceOptions.DEFAULT, null);
 
   @Override
   public String name() {
