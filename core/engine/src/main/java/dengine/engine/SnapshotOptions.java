@@ -1,5 +1,7 @@
 package dengine.engine;
 
+import static dengine.api.spi.Arguments.require;
+
 import java.time.Duration;
 
 /// Settings for taking snapshots, compacting the log, and sending snapshots to peers.
@@ -178,11 +180,5 @@ public record SnapshotOptions(
         concurrentSends,
         chunk,
         idle);
-  }
-
-  private static void require(boolean holds, String name, Object value, String range) {
-    if (!holds) {
-      throw new IllegalArgumentException(name + " = " + value + ", permitted: " + range);
-    }
   }
 }

@@ -1,5 +1,7 @@
 package dengine.engine;
 
+import static dengine.api.spi.Arguments.require;
+
 import java.time.Duration;
 import java.util.List;
 
@@ -104,11 +106,5 @@ public sealed interface SnapshotPolicy {
       case FirstOf(List<SnapshotPolicy> all) ->
           all.stream().mapToLong(SnapshotPolicy::maxAgeNanos).min().orElse(Long.MAX_VALUE);
     };
-  }
-
-  private static void require(boolean holds, String name, Object value, String range) {
-    if (!holds) {
-      throw new IllegalArgumentException(name + " = " + value + ", permitted: " + range);
-    }
   }
 }

@@ -1,10 +1,10 @@
 package dengine.tables;
 
 import dengine.api.ClusterUnavailableException;
-import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.ReadPolicy;
 import dengine.api.RejectedException;
+import dengine.api.spi.AsyncCalls;
 import dengine.api.subscriber.SubscriberMemory;
 import dengine.engine.Node;
 import dengine.engine.application.ServiceRelease;
@@ -328,12 +328,12 @@ public final class TableService<S, E> {
   /// @throws IllegalStateException if a handler of this service calls it
   public CompletableFuture<Outcome> submit(Object command, CallOrigin from, Duration deadline) {
     requireOutsideHandler();
-    return failing(
+    return AsyncCalls.start(
         () -> {
           byte[] json = types().encodeCommand(command);
           TimedCall timed = monitor().beginCommand(command.getClass(), true);
           return timed.track(
-              failing(
+              AsyncCalls.start(
                   () -> {
                     requireSize(json);
                     var call = Payload.Call.of(types(), command, json, from);
@@ -356,13 +356,13 @@ public final class TableService<S, E> {
   /// @param ticket null if the caller does not retry
   public CompletableFuture<Outcome> submitRemote(
       byte[] json, @Nullable Ticket ticket, CallOrigin from, Duration deadline) {
-    return failing(
+    return AsyncCalls.start(
         () -> {
           // This also keeps a caller from passing off its bytes as an operator's request.
           Class<?> type = types().classOf(json, false);
           TimedCall timed = monitor().beginCommand(type, false);
           return timed.track(
-              failing(
+              AsyncCalls.start(
                   () -> {
                     requireSize(json);
                     return leaderDecodesAlike()
@@ -463,15 +463,7 @@ public final class TableService<S, E> {
 
   /// Takes any request to the leader's runner.
   public CompletableFuture<Outcome> submit(Payload payload, Duration deadline) {
-    return failing(() -> sender.submit(payload.encode(), null, deadline));
-  }
-
-  private static <T> CompletableFuture<T> failing(Supplier<CompletableFuture<T>> start) {
-    try {
-      return start.get();
-    } catch (DEngineException rejected) {
-      return CompletableFuture.failedFuture(rejected);
-    }
+    return AsyncCalls.start(() -> sender.submit(payload.encode(), null, deadline));
   }
 
   /// Runs a remote caller's query. Its result is encoded.
@@ -498,7 +490,7 @@ public final class TableService<S, E> {
           Optional<String> caller = Optional.of(user).filter(it -> !it.isEmpty());
           return types().forRemoteCaller(query, apply(query, state, caller));
         };
-    return failing(
+    return AsyncCalls.start(
         () -> {
           Class<?> type = types().classOf(json, true);
           var terms = new Queries.Terms(policy, deadline, limit, false);
@@ -519,7 +511,7 @@ public final class TableService<S, E> {
 
   private CompletableFuture<Outcome> startQuery(
       Object query, ReadPolicy policy, Duration deadline, boolean mayBlock) {
-    return failing(
+    return AsyncCalls.start(
         () -> {
           types().requireQuery(Objects.requireNonNull(query, "query"));
           Class<?> type = query.getClass();

@@ -11,10 +11,9 @@ import dengine.api.ReadPolicy;
 import dengine.api.log.SafeLogger;
 import dengine.api.scope.RecipeScope;
 import dengine.api.scope.Scheduler;
+import dengine.api.spi.AsyncCalls;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
@@ -87,23 +86,23 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
   }
 
   private boolean take(Bytes key, Bytes holder, Duration longest) {
-    if (await(client.putIfAbsent(key, holder, longest)).succeeded()) {
+    if (AsyncCalls.await(client.putIfAbsent(key, holder, longest)).succeeded()) {
       return true;
     }
-    Optional<Bytes> current = await(client.get(key)).map(KeyValue::value);
+    Optional<Bytes> current = AsyncCalls.await(client.get(key)).map(KeyValue::value);
     if (current.isPresent()) {
       Bytes value = current.get();
       // The caller's own value comes from an earlier attempt whose outcome was unknown.
       if (!value.equals(RELEASED) && !value.equals(holder)) {
         return false;
       }
-      if (await(client.replace(key, value, holder, longest)).succeeded()) {
+      if (AsyncCalls.await(client.replace(key, value, holder, longest)).succeeded()) {
         return true;
       }
     }
     // The key can expire between any two of these calls. If this attempt fails too, another caller
     // has held the lock in the meantime.
-    return await(client.putIfAbsent(key, holder, longest)).succeeded();
+    return AsyncCalls.await(client.putIfAbsent(key, holder, longest)).succeeded();
   }
 
   /// Makes an attempt once more if the outcome of the first is unknown. That is safe because nobody
@@ -113,15 +112,6 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
       return attempt.getAsBoolean();
     } catch (OutcomeUnknownException unknown) {
       return attempt.getAsBoolean();
-    }
-  }
-
-  /// Waits uninterruptibly.
-  private static <T> T await(CompletableFuture<T> call) {
-    try {
-      return call.join();
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof DEngineException failure ? failure : e;
     }
   }
 
@@ -205,11 +195,11 @@ public final class DEngineLockProvider implements ExtensibleLockProvider {
     private boolean rewrite(Bytes next, Duration ttl) {
       Optional<Bytes> own = Optional.of(value);
       while (own.isPresent() && !own.get().equals(next)) {
-        if (await(client.replace(key, own.get(), next, ttl)).succeeded()) {
+        if (AsyncCalls.await(client.replace(key, own.get(), next, ttl)).succeeded()) {
           return true;
         }
         own =
-            await(client.get(key, ReadPolicy.LINEARIZABLE))
+            AsyncCalls.await(client.get(key, ReadPolicy.LINEARIZABLE))
                 .map(KeyValue::value)
                 .filter(found -> found.startsWith(holder));
       }

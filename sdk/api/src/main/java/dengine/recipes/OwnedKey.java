@@ -107,24 +107,18 @@ final class OwnedKey extends KeepAlive {
   }
 
   Bytes value() {
-    lock.lock();
-    try {
+    try (var held = lock.hold()) {
       return value;
-    } finally {
-      lock.unlock();
     }
   }
 
   /// Responses may arrive in any order, so the revision decides which value is current.
   private void stored(Bytes written, long revision) {
-    lock.lock();
-    try {
+    try (var held = lock.hold()) {
       if (revision > valueRevision) {
         value = written;
         valueRevision = revision;
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -178,14 +172,11 @@ final class OwnedKey extends KeepAlive {
   }
 
   private void watchIn(long nanos) {
-    lock.lock();
-    try {
+    try (var held = lock.hold()) {
       cancel(nextWatch);
       if (!ended.isDone()) {
         nextWatch = scheduler.schedule(this::startWatch, nanos);
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -227,12 +218,9 @@ final class OwnedKey extends KeepAlive {
 
   private void replaceWatch(@Nullable Watch next) {
     Watch previous;
-    lock.lock();
-    try {
+    try (var held = lock.hold()) {
       previous = watch;
       watch = next;
-    } finally {
-      lock.unlock();
     }
     if (previous != null) {
       previous.close();

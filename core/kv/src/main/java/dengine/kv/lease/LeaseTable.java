@@ -135,20 +135,14 @@ public final class LeaseTable {
     }
 
     List<Bytes> sortedKeys() {
-      guard().lock();
-      try {
+      try (var held = guard().hold()) {
         return new ArrayList<>(keys);
-      } finally {
-        guard().unlock();
       }
     }
 
     @Nullable Bytes firstKey(Bytes from) {
-      guard().lock();
-      try {
+      try (var held = guard().hold()) {
         return keys.ceiling(from);
-      } finally {
-        guard().unlock();
       }
     }
 
@@ -173,20 +167,14 @@ public final class LeaseTable {
     }
 
     int keyCount() {
-      guard().lock();
-      try {
+      try (var held = guard().hold()) {
         return keys.size();
-      } finally {
-        guard().unlock();
       }
     }
 
     boolean isOnlyASession() {
-      guard().lock();
-      try {
+      try (var held = guard().hold()) {
         return session != null && keys.isEmpty();
-      } finally {
-        guard().unlock();
       }
     }
 
@@ -427,13 +415,10 @@ public final class LeaseTable {
     removed(before, key);
     Lease lease = leaseOf(now);
     if (lease != null) {
-      lease.guard().lock();
-      try {
+      try (var held = lease.guard().hold()) {
         if (lease.keys.add(key)) {
           keyBytes += bytesOf(key.length());
         }
-      } finally {
-        lease.guard().unlock();
       }
     }
   }
@@ -446,13 +431,10 @@ public final class LeaseTable {
   public void removed(long before, Bytes key) {
     Lease lease = leaseOf(before);
     if (lease != null) {
-      lease.guard().lock();
-      try {
+      try (var held = lease.guard().hold()) {
         if (lease.keys.remove(key)) {
           keyBytes -= bytesOf(key.length());
         }
-      } finally {
-        lease.guard().unlock();
       }
     }
   }

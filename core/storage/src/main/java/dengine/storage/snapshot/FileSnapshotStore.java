@@ -494,8 +494,7 @@ public final class FileSnapshotStore
     Position position = snapshot.point().position();
     parts.hold(itsParts);
     List<SnapshotPart> replaced;
-    publishing.lock();
-    try {
+    try (var locked = publishing.hold()) {
       try (var held = lock.hold()) {
         replaced = partsOnDisk.getOrDefault(position, List.of());
         partsOnDisk.put(position, Stream.concat(replaced.stream(), itsParts.stream()).toList());
@@ -506,8 +505,6 @@ public final class FileSnapshotStore
         listed = List.copyOf(finished.values());
         partsOnDisk.put(position, itsParts);
       }
-    } finally {
-      publishing.unlock();
     }
     parts.release(replaced);
   }

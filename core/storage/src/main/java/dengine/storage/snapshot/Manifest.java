@@ -1,5 +1,6 @@
 package dengine.storage.snapshot;
 
+import dengine.api.spi.Digests;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StorageException;
@@ -64,7 +65,7 @@ public final class Manifest {
     for (SnapshotPart part : parts) {
       putName(out, part.name()).putLong(part.bytes()).putInt(part.checksum());
     }
-    var digest = SnapshotInputStream.sha256();
+    var digest = Digests.sha256();
     digest.update(out.array(), 0, out.position());
     return out.put(digest.digest()).array();
   }

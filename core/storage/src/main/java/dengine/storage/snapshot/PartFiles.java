@@ -91,11 +91,8 @@ final class PartFiles {
 
   /// Keeps the files of these parts, including those that are added later.
   void hold(Collection<SnapshotPart> held) {
-    lock.lock();
-    try {
+    try (var locked = lock.hold()) {
       held.forEach(part -> parts.computeIfAbsent(part, unused -> new Usage()).holders++);
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -105,11 +102,8 @@ final class PartFiles {
 
   /// Whether a held part has a file that is not known to be corrupt.
   boolean has(SnapshotPart held) {
-    lock.lock();
-    try {
+    try (var locked = lock.hold()) {
       return usage(held).exists && !usage(held).corrupt;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -138,11 +132,8 @@ final class PartFiles {
 
   /// The file of a held part was deleted, so the next snapshot has to add it again.
   void markMissing(SnapshotPart held) {
-    lock.lock();
-    try {
+    try (var locked = lock.hold()) {
       usage(held).exists = false;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -160,8 +151,7 @@ final class PartFiles {
 
   /// Renames a synced file to a held part. The name is not durable yet.
   void adopt(Path file, SnapshotPart held) {
-    lock.lock();
-    try {
+    try (var locked = lock.hold()) {
       try {
         disk.rename(file, path(held));
       } catch (IOException e) {
@@ -169,16 +159,13 @@ final class PartFiles {
       }
       usage(held).exists = true;
       usage(held).corrupt = false;
-    } finally {
-      lock.unlock();
     }
   }
 
   /// Creates a held part as a hard link, and returns whether that was possible. A corrupt part may
   /// be a link to this very file, so it has to be copied, which verifies it.
   boolean link(Path file, SnapshotPart held) {
-    lock.lock();
-    try {
+    try (var locked = lock.hold()) {
       Usage usage = usage(held);
       try {
         if (usage.exists || !disk.link(file, path(held))) {
@@ -190,26 +177,18 @@ final class PartFiles {
       usage.exists = true;
       usage.corrupt = false;
       return true;
-    } finally {
-      lock.unlock();
     }
   }
 
   boolean isPartlyReceived(SnapshotPart held) {
-    lock.lock();
-    try {
+    try (var locked = lock.hold()) {
       return usage(held).partlyReceived;
-    } finally {
-      lock.unlock();
     }
   }
 
   void setPartlyReceived(SnapshotPart held, boolean partly) {
-    lock.lock();
-    try {
+    try (var locked = lock.hold()) {
       usage(held).partlyReceived = partly;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -217,8 +196,7 @@ final class PartFiles {
   /// (rule C12).
   void release(Collection<SnapshotPart> held) {
     List<Path> retired = new ArrayList<>();
-    lock.lock();
-    try {
+    try (var locked = lock.hold()) {
       for (SnapshotPart part : held) {
         Usage usage = usage(part);
         if (--usage.holders == 0) {
@@ -231,8 +209,6 @@ final class PartFiles {
           }
         }
       }
-    } finally {
-      lock.unlock();
     }
     retired.forEach(deletion::delete);
   }

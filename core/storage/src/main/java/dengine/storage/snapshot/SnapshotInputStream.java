@@ -1,5 +1,6 @@
 package dengine.storage.snapshot;
 
+import dengine.api.spi.Digests;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.engine.spi.StorageException;
 import dengine.storage.file.Checksum;
@@ -10,7 +11,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -68,7 +68,7 @@ public final class SnapshotInputStream extends InputStream {
   private final Path path;
   private final long seed;
   private final Checksum checksum = new Checksum();
-  private final MessageDigest digest = sha256();
+  private final MessageDigest digest = Digests.sha256();
   private final ByteBuffer block;
   private long offset;
   private long streamBytes;
@@ -84,14 +84,6 @@ public final class SnapshotInputStream extends InputStream {
     byte[] bytes = header.encode();
     digest.update(bytes);
     offset = bytes.length;
-  }
-
-  public static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java runtime does not support SHA-256", e);
-    }
   }
 
   /// Reads the footer only.

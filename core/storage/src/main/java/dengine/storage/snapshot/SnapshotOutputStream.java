@@ -1,5 +1,6 @@
 package dengine.storage.snapshot;
 
+import dengine.api.spi.Digests;
 import dengine.engine.spi.SnapshotStore.Snapshot;
 import dengine.storage.file.Checksum;
 import java.io.OutputStream;
@@ -17,7 +18,7 @@ public final class SnapshotOutputStream extends OutputStream {
   private final Consumer<ByteBuffer> file;
   private final Runnable beforeWrite;
   private final Checksum checksum = new Checksum();
-  private final MessageDigest digest = SnapshotInputStream.sha256();
+  private final MessageDigest digest = Digests.sha256();
   private final ByteBuffer block =
       ByteBuffer.allocate(OVERHEAD + SnapshotInputStream.BLOCK_BYTES).position(OVERHEAD);
   private long offset;

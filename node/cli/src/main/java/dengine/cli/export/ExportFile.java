@@ -2,6 +2,7 @@ package dengine.cli.export;
 
 import com.google.gson.stream.MalformedJsonException;
 import dengine.api.Bytes;
+import dengine.api.spi.Digests;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.context.PathCheck;
@@ -16,8 +17,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -110,12 +109,8 @@ public record ExportFile(
 
   /// Ignores the remaining time, which differs between two exports of the same key.
   private static long fingerprint(KeyRecord record) {
-    try {
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(record.value().unsafeArray());
-      return ByteBuffer.wrap(hash).getLong() ^ (record.ttl().isZero() ? -1 : record.lease());
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException(impossible);
-    }
+    byte[] hash = Digests.sha256().digest(record.value().unsafeArray());
+    return ByteBuffer.wrap(hash).getLong() ^ (record.ttl().isZero() ? -1 : record.lease());
   }
 
   private CommandException invalid(InputText text, String problem) {

@@ -2,7 +2,6 @@ package dengine.cli.export;
 
 import dengine.api.Bytes;
 import dengine.api.Client;
-import dengine.api.DEngineException;
 import dengine.api.Entry;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyRange;
@@ -10,6 +9,7 @@ import dengine.api.KeyValue;
 import dengine.api.LeaseStatus;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
+import dengine.api.spi.AsyncCalls;
 import dengine.cli.kv.KeyPages;
 import dengine.cli.output.Encoding;
 import java.time.Duration;
@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.stream.Gatherers;
 
@@ -144,7 +143,7 @@ final class KeyExport {
   private Map<Bytes, Duration> lookUp(List<Entry> sorted) {
     Map<Bytes, Duration> ttls = new HashMap<>();
     try {
-      for (LeaseStatus found : join(client.async().expiringKeys(range(sorted)))) {
+      for (LeaseStatus found : AsyncCalls.await(client.async().expiringKeys(range(sorted)))) {
         ttls.put(found.keys().getFirst(), found.timeToLive());
         if (found.id() != 0) {
           leaseTtls.putIfAbsent(found.id(), Optional.of(found.timeToLive()));
@@ -154,18 +153,10 @@ final class KeyExport {
       // The node is of release 0.8.0, or the range has grown too large for one response.
       Map<Bytes, CompletableFuture<Optional<Duration>>> lookups = new HashMap<>();
       sorted.forEach(entry -> lookups.put(entry.key(), client.async().timeLeft(entry.key())));
-      lookups.forEach((key, lookup) -> join(lookup).ifPresent(left -> ttls.put(key, left)));
+      lookups.forEach(
+          (key, lookup) -> AsyncCalls.await(lookup).ifPresent(left -> ttls.put(key, left)));
     }
     return ttls;
-  }
-
-  /// Waits for a response, and throws its failure unwrapped.
-  static <T> T join(CompletableFuture<T> response) {
-    try {
-      return response.join();
-    } catch (CompletionException failure) {
-      throw failure.getCause() instanceof DEngineException known ? known : failure;
-    }
   }
 
   private static KeyRange range(List<Entry> sorted) {

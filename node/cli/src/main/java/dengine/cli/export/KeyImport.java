@@ -13,6 +13,7 @@ import dengine.api.OutcomeUnknownException;
 import dengine.api.TimeToLive;
 import dengine.api.Transaction;
 import dengine.api.TransactionResult;
+import dengine.api.spi.AsyncCalls;
 import dengine.cli.context.CommandException;
 import dengine.cli.context.ExitCode;
 import dengine.cli.output.Json;
@@ -175,7 +176,7 @@ public final class KeyImport {
     copied(1);
     // No write may still be in flight when its key is sent again, or the import ends.
     writes.forEach(write -> write.exceptionally(_ -> null).join());
-    for (int i = 0; i < writes.size() && KeyExport.join(writes.get(i)).succeeded(); i++) {
+    for (int i = 0; i < writes.size() && AsyncCalls.await(writes.get(i)).succeeded(); i++) {
       copied(1);
     }
   }
@@ -202,7 +203,7 @@ public final class KeyImport {
     leases
         .map(Granted::id)
         .gather(Gatherers.windowFixed(LeaseRequest.MOST_RENEWED))
-        .forEach(some -> KeyExport.join(client.async().lease(new LeaseRequest.Renew(some))));
+        .forEach(some -> AsyncCalls.await(client.async().lease(new LeaseRequest.Renew(some))));
   }
 
   /// Grants the batch's new leases, all at the same time. They are due at once, because one that

@@ -1,5 +1,7 @@
 package dengine.cli.load;
 
+import static dengine.api.spi.Arguments.require;
+
 import dengine.api.ReadPolicy;
 import java.time.Duration;
 
@@ -54,11 +56,5 @@ public record LoadOptions(
 
   boolean reads() {
     return operations != Operations.PUT;
-  }
-
-  private static void require(boolean holds, String name, Object value, String range) {
-    if (!holds) {
-      throw new IllegalArgumentException(name + " = " + value + ", permitted: " + range);
-    }
   }
 }

@@ -101,8 +101,7 @@ public final class MemoryPool {
       if (counted == held) {
         return true;
       }
-      lock.lock();
-      try {
+      try (var locked = lock.hold()) {
         if (counted > held && used.get() - held >= ceiling) {
           reportShortage();
           return false;
@@ -111,8 +110,6 @@ public final class MemoryPool {
         wakeNext();
         held = counted;
         return true;
-      } finally {
-        lock.unlock();
       }
     }
   }

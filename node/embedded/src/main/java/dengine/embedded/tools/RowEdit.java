@@ -1,6 +1,7 @@
 package dengine.embedded.tools;
 
 import com.google.protobuf.ByteString;
+import dengine.api.spi.Digests;
 import dengine.proto.v1.ChangeRowsResponse;
 import dengine.proto.v1.CheckedRow;
 import dengine.proto.v1.RowFault;
@@ -14,7 +15,6 @@ import dengine.tables.transaction.Keys;
 import dengine.tables.transaction.Substitutes;
 import dengine.tables.untyped.StoredTable;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -43,7 +43,7 @@ final class RowEdit {
   private final Map<String, List<StoredIndex>> indexes = new HashMap<>();
   private final Set<ByteString> admitted = new HashSet<>();
   private final Deque<CheckedRow.Builder> reports = new ArrayDeque<>();
-  private final MessageDigest digest = sha256();
+  private final MessageDigest digest = Digests.sha256();
   private long reportBytes;
   private long readBytes;
 
@@ -203,13 +203,5 @@ final class RowEdit {
   private ByteString hash(byte[] prefix, byte[] rest) {
     digest.update(prefix);
     return ByteString.copyFrom(digest.digest(rest), 0, 16);
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException required) {
-      throw new IllegalStateException(required);
-    }
   }
 }

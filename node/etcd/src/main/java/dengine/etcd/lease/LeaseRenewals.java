@@ -127,8 +127,7 @@ final class LeaseRenewals {
 
   /// Otherwise [#next] runs again when a batch may start.
   private boolean mayStart(long now) {
-    lock.lock();
-    try {
+    try (var locked = lock.hold()) {
       long delay = pacer.delay(open, now);
       if (delay > 0 && delay != Long.MAX_VALUE && !isScheduled) {
         isScheduled = true;
@@ -142,8 +141,6 @@ final class LeaseRenewals {
             });
       }
       return delay == 0;
-    } finally {
-      lock.unlock();
     }
   }
 

@@ -1,5 +1,7 @@
 package dengine.grpc.call;
 
+import static dengine.api.spi.Arguments.require;
+
 import dengine.api.ReadPolicy;
 import dengine.proto.client.ReadConsistencyPolicy;
 import java.time.Duration;
@@ -87,11 +89,5 @@ public record ServiceOptions(
     // once.
     Duration least = asked.isPositive() ? asked : Duration.ofNanos(1);
     return least.compareTo(maxDeadline) < 0 ? least : maxDeadline;
-  }
-
-  private static void require(boolean holds, String name, Object value, String range) {
-    if (!holds) {
-      throw new IllegalArgumentException(name + " = " + value + ", permitted: " + range);
-    }
   }
 }

@@ -1,5 +1,7 @@
 package dengine.grpc.peer;
 
+import static dengine.api.spi.Arguments.require;
+
 import dengine.raft.Entry;
 import java.time.Duration;
 
@@ -142,11 +144,5 @@ public record TransportOptions(
         connectTimeout,
         silenceTimeout,
         kind);
-  }
-
-  private static void require(boolean holds, String name, Object value, String range) {
-    if (!holds) {
-      throw new IllegalArgumentException(name + " = " + value + ", permitted: " + range);
-    }
   }
 }

@@ -2,6 +2,7 @@ package dengine.grpc.service;
 
 import com.google.protobuf.Message;
 import dengine.api.InvalidRequestException;
+import dengine.api.spi.AsyncCalls;
 import dengine.grpc.auth.AuditedCall;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.ServiceOptions;
@@ -88,7 +89,7 @@ public final class DataToolRpcs {
             : options.capped(Duration.ofNanos(asked.timeRemaining(TimeUnit.NANOSECONDS)));
     responder.respond(
         caller,
-        () -> ReplicatedServiceCalls.call(() -> call.apply(deadline)),
+        () -> AsyncCalls.start(() -> call.apply(deadline)),
         response -> response,
         failure -> caller.onError(WireError.of(failure).asDetailedStatus()));
   }

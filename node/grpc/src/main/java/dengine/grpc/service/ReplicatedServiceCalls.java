@@ -1,13 +1,13 @@
 package dengine.grpc.service;
 
 import com.google.protobuf.UnsafeByteOperations;
-import dengine.api.DEngineException;
 import dengine.api.InvalidRequestException;
 import dengine.api.KeyReusedException;
 import dengine.api.PermissionDeniedException;
 import dengine.api.idempotency.IdempotencyKeys;
 import dengine.api.service.CommandRejectedException;
 import dengine.api.service.ServiceFailedException;
+import dengine.api.spi.AsyncCalls;
 import dengine.grpc.call.ServiceOptions;
 import dengine.grpc.request.Metering;
 import dengine.grpc.request.RequestPipeline;
@@ -65,7 +65,7 @@ record ReplicatedServiceCalls(
     var ticket = request.hasTicket() ? read(request.getTicket()) : null;
     Caller caller = pipeline.caller();
     return report(
-        call(
+        AsyncCalls.start(
             () -> {
               if (request.hasOnce()) {
                 IdempotencyKeys.requireValid(once.getKey());
@@ -122,7 +122,7 @@ record ReplicatedServiceCalls(
     var tracked = pipeline.trackByName(Metering.REQUEST, "query", () -> name(request.getQuery()));
     var policy = options.readPolicy(request.hasPolicy(), request.getPolicy());
     return report(
-        call(
+        AsyncCalls.start(
             () -> {
               ReplicatedService service =
                   router.forRequest(
@@ -140,14 +140,6 @@ record ReplicatedServiceCalls(
 
   private static Duration min(Duration one, Duration other) {
     return one.compareTo(other) < 0 ? one : other;
-  }
-
-  static <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> start) {
-    try {
-      return start.get();
-    } catch (DEngineException rejected) {
-      return CompletableFuture.failedFuture(rejected);
-    }
   }
 
   private static String name(String json) {
@@ -185,7 +177,7 @@ record ReplicatedServiceCalls(
     Duration wait = options.capped(Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMs())));
     int maxEvents = request.getMaxEvents() > 0 ? request.getMaxEvents() : Integer.MAX_VALUE;
     CompletableFuture<Events> result =
-        call(
+        AsyncCalls.start(
             () ->
                 router
                     .forEvents(pipeline.caller(), request.getService())

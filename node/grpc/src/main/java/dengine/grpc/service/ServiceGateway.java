@@ -3,6 +3,7 @@ package dengine.grpc.service;
 import dengine.api.InvalidRequestException;
 import dengine.api.Leader;
 import dengine.api.PermissionDeniedException;
+import dengine.api.spi.AsyncCalls;
 import dengine.grpc.auth.AuditedCall;
 import dengine.grpc.auth.CallerInterceptor;
 import dengine.grpc.call.RemoteAddressInterceptor;
@@ -297,7 +298,7 @@ public final class ServiceGateway implements AutoCloseable {
       Function<ServiceInspector, CompletableFuture<T>> read) {
     var tracked = pipeline.track(Metering.NONE, call, () -> (service + " " + name).strip());
     CompletableFuture<T> result =
-        ReplicatedServiceCalls.call(
+        AsyncCalls.start(
             () -> {
               String found = nameOf(service);
               router.permissions().require(pipeline.caller(), found, part, () -> name);
@@ -315,7 +316,7 @@ public final class ServiceGateway implements AutoCloseable {
   /// The call that carries it is audited.
   CompletableFuture<InterveneResponse> intervene(
       RequestPipeline pipeline, InterveneRequest request) {
-    return ReplicatedServiceCalls.call(
+    return AsyncCalls.start(
         () -> {
           router.permissions().requireAdministrator(pipeline.caller());
           ServiceInspector inspector =

@@ -159,8 +159,7 @@ public final class SubscriberMemory {
 
     private void free(boolean closes) {
       List<Claim> granted = new ArrayList<>();
-      lock.lock();
-      try {
+      try (var locked = lock.hold()) {
         closed |= closes;
         if (closes ? state != State.HOLDING : state == State.HOLDING) {
           charged.waiting.remove(this);
@@ -168,8 +167,6 @@ public final class SubscriberMemory {
           state = State.EMPTY;
           grantWaiting(granted);
         }
-      } finally {
-        lock.unlock();
       }
       granted.forEach(claim -> claim.wake.run());
     }

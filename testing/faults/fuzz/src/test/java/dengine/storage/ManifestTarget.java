@@ -1,5 +1,6 @@
 package dengine.storage;
 
+import dengine.api.spi.Digests;
 import dengine.engine.spi.SnapshotPart;
 import dengine.engine.spi.StorageException;
 import dengine.fuzz.Meter;
@@ -10,7 +11,6 @@ import dengine.raft.SnapshotPoint;
 import dengine.storage.file.Checksum;
 import dengine.storage.snapshot.Manifest;
 import dengine.storage.snapshot.SnapshotHeader;
-import dengine.storage.snapshot.SnapshotInputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -89,7 +89,7 @@ public final class ManifestTarget implements Target {
     int checked = length - Integer.BYTES;
     bytes.putInt(checked, new Checksum().of(MAGIC, 0, bytes, 0, checked));
     bytes.putInt(length, whole.length - length - Integer.BYTES);
-    MessageDigest digest = SnapshotInputStream.sha256();
+    MessageDigest digest = Digests.sha256();
     digest.update(whole, 0, whole.length - DIGEST_BYTES);
     bytes.put(whole.length - DIGEST_BYTES, digest.digest());
     return whole;

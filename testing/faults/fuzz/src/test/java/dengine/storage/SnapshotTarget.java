@@ -1,5 +1,6 @@
 package dengine.storage;
 
+import dengine.api.spi.Digests;
 import dengine.engine.spi.StorageException;
 import dengine.fuzz.Meter;
 import dengine.fuzz.Target;
@@ -123,7 +124,7 @@ public final class SnapshotTarget implements Target {
       content += length;
     }
     int end = at;
-    MessageDigest digest = SnapshotInputStream.sha256();
+    MessageDigest digest = Digests.sha256();
     digest.update(bytes.array(), 0, end);
     bytes.putInt(end + 4, 0).putLong(end + 8, content);
     bytes.putLong(end + 16, (long) end + SnapshotInputStream.FOOTER_BYTES);

@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dengine.api.InvalidRequestException;
+import dengine.api.spi.AsyncCalls;
 import dengine.embedded.http.HttpQuery;
 import dengine.grpc.request.RequestPipeline;
 import dengine.grpc.service.ServiceGateway;
@@ -54,7 +55,7 @@ record ServicePages(ServiceGateway gateway) {
             .setFrom(from(query))
             .setLimit(PAGE_ITEMS)
             .build();
-    return Wire.message(Visitor.await(gateway.lookUp(callsOf(visitor), request)));
+    return Wire.message(AsyncCalls.await(gateway.lookUp(callsOf(visitor), request)));
   }
 
   /// The parameters `value0`, `value1` and so on, of which the last ones may be empty.
@@ -83,7 +84,7 @@ record ServicePages(ServiceGateway gateway) {
     } else {
       request.setFrom(from(query));
     }
-    return Wire.message(Visitor.await(gateway.rows(callsOf(visitor), request.build())));
+    return Wire.message(AsyncCalls.await(gateway.rows(callsOf(visitor), request.build())));
   }
 
   JsonObject indexProblems(Visitor visitor, HttpQuery query) {
@@ -93,7 +94,7 @@ record ServicePages(ServiceGateway gateway) {
             .setTable(query.parameter("table"))
             .setId(Math.clamp(Wire.number(query, "id", 10), 0, Integer.MAX_VALUE))
             .build();
-    return Wire.message(Visitor.await(gateway.indexProblems(callsOf(visitor), index)));
+    return Wire.message(AsyncCalls.await(gateway.indexProblems(callsOf(visitor), index)));
   }
 
   /// The first page starts at the parameter `id`, or else at the next id in their order.
@@ -141,7 +142,7 @@ record ServicePages(ServiceGateway gateway) {
     long start = System.nanoTime();
     long chars = 0;
     while (true) {
-      JsonObject page = Wire.message(Visitor.await(read.apply(from)));
+      JsonObject page = Wire.message(AsyncCalls.await(read.apply(from)));
       for (JsonElement item : page.getAsJsonArray(field)) {
         if (isWanted.test(item.getAsJsonObject())) {
           found.add(item);
@@ -169,7 +170,7 @@ record ServicePages(ServiceGateway gateway) {
     EventPage.Builder recent = EventPage.newBuilder();
     for (boolean more = position < last; more; ) {
       var page =
-          Visitor.await(gateway.events(callsOf(visitor), request.setAfter(position).build()));
+          AsyncCalls.await(gateway.events(callsOf(visitor), request.setAfter(position).build()));
       for (byte[] json : page.values()) {
         if (position < last) {
           String value = new String(json, StandardCharsets.UTF_8);

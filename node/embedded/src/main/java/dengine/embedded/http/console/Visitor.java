@@ -1,13 +1,13 @@
 package dengine.embedded.http.console;
 
 import dengine.api.Bytes;
-import dengine.api.DEngineException;
 import dengine.api.KeyRange;
 import dengine.api.Permission;
 import dengine.api.RangeQuery;
 import dengine.api.RangeResult;
 import dengine.api.ReadPolicy;
 import dengine.api.Role;
+import dengine.api.spi.AsyncCalls;
 import dengine.grpc.auth.AuditLog;
 import dengine.grpc.request.RequestPipeline;
 import dengine.kv.access.AccessRules;
@@ -19,8 +19,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 
 /// The sender of one request to the console.
@@ -44,16 +42,7 @@ record Visitor(
 
   /// Runs a request, through the leader if it needs one, and waits for its result.
   <T> T run(Request<T> request) {
-    return await(pipeline.orElseThrow().viaLeader().submit(request));
-  }
-
-  /// Waits for a call, and throws its failure unwrapped.
-  static <T> T await(CompletableFuture<T> call) {
-    try {
-      return call.join();
-    } catch (CompletionException failure) {
-      throw failure.getCause() instanceof DEngineException known ? known : failure;
-    }
+    return AsyncCalls.await(pipeline.orElseThrow().viaLeader().submit(request));
   }
 
   /// Reads this node's copy, which works without a leader.
