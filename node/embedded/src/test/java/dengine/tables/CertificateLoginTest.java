@@ -64,6 +64,10 @@ final class CertificateLoginTest {
       assertThatThrownBy(() -> eve.submit(new Sign()))
           .isInstanceOf(PermissionDeniedException.class)
           .hasMessageContaining("eve");
+      var stranger = connect(cluster, "stranger");
+      assertThatThrownBy(() -> stranger.submit(new Sign()))
+          .isInstanceOf(PermissionDeniedException.class)
+          .hasMessageContaining("a certificate that names an existing user");
       List<String> names =
           follower.read(guests -> guests.names.rows().stream().map(row -> row.key()).toList());
       assertThat(names).containsExactly("", "ada");

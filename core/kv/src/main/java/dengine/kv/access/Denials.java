@@ -61,7 +61,9 @@ public final class Denials {
 
   static PermissionDeniedException ofUnknownCaller(String action) {
     return new PermissionDeniedException(
-        SafeLogger.escape("authenticate first, with a password or a certificate, to " + action),
+        SafeLogger.escape(
+            "authenticate first, with a password or a certificate that names an existing user, to "
+                + action),
         true);
   }
 }
