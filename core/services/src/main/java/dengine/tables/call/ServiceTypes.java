@@ -15,7 +15,6 @@ import dengine.json.ResponseFormat;
 import dengine.json.TypeGraph;
 import dengine.machine.Codec;
 import dengine.machine.Context;
-import dengine.machine.Service;
 import dengine.machine.definition.ServiceParts;
 import dengine.machine.log.Callbacks;
 import dengine.machine.log.FailureLog;
@@ -37,7 +36,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The functions of a [Service] and the formats of its types. Creating it checks them, so that a
+/// The functions of a service and the formats of its types. Creating it checks them, so that a
 /// mistake stops the start of a node and not a command. Thread-safe.
 public final class ServiceTypes<S, E> {
 
