@@ -155,7 +155,7 @@ final class UnusualSnapshotsTest {
     try (OutputStream out = Files.newOutputStream(file)) {
       new BoltWriter(
               Map.of("key", bucket(records), "lease", leaseBucket, "auth", auth),
-              new ScratchSpace(Path.of(""), Long.MAX_VALUE, 0, unused -> 0))
+              new ScratchSpace(Path.of(""), Long.MAX_VALUE, 0, _ -> 0))
           .writeTo(out);
     }
     String made = directory.resolve("made").toString();
