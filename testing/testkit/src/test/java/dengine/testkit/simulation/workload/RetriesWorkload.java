@@ -354,6 +354,11 @@ public final class RetriesWorkload implements SystemUnderTest.Workload {
           return events;
         }
       }
+      if (scheduler.now() >= end && consumer.getLag() == 0) {
+        // A lost event also leaves the counts wrong, and the loss is the more useful report.
+        var failed = call(it -> toolsOf(it).failedEvents(request, DEADLINE)).getEventsList();
+        requireSent(acknowledged, failed.stream().map(FailedEventPage.Event::getId).toList());
+      }
       check(scheduler.now() < end, "the consumer does not finish, or miscounts: " + consumer);
       scheduler.runUntil(scheduler.now() + 200 * MILLI);
     }
