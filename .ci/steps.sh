@@ -57,14 +57,18 @@ slow-tests() {
 
 # Runs all simulations of tables with seven times their usual seeds.
 tables-simulation() {
-  tests_in tables | run_tests tables -Pfull -Dseeds.factor=7
+  tests_in tables | run_tests tables -Pfull -Dseeds.factor=7 "${patient[@]}"
 }
 
 # Simulates 500 lives of a service, and prints the pairs of features that have not met in them.
 life-simulation() {
-  tests_in life | run_tests life -Pslow -Dgroups=slow
+  tests_in life | run_tests life -Pslow -Dgroups=slow "${patient[@]}"
   cat testing/testkit/target/life-pairs.txt
 }
+
+# These simulations run at a low priority, so other steps can keep them waiting for longer than the usual time limits allow.
+patient=(-Dtest.timeout.seconds=14400 -Djunit.jupiter.execution.timeout.{test,testtemplate}.method.default=2h)
+
 tests_in() {
   local file
   for file in $(test_sources); do
