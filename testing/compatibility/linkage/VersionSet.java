@@ -148,6 +148,7 @@ record VersionSet(
             "org.springframework.cloud:spring-cloud-commons",
             "org.springframework.cloud:spring-cloud-context",
             "org.springframework.integration:spring-integration-core",
+            "org.springframework.security:spring-security-web",
             "org.springframework.session:spring-session-core"),
         List.of(GET_OR_NOOP, BOUNCY_CASTLE, otherHealth));
   }
