@@ -49,7 +49,7 @@ final class StrayDates {
     LocalDate next = JobTimers.dateOf(timer);
     LocalDate today = daily.lastDueAt(timeOfDay);
     long missed = ChronoUnit.DAYS.between(next, today) + 1;
-    if (Math.abs(missed) <= MAX_DATES || !next.isAfter(approvedUntil(timer.id()))) {
+    if (Math.abs(missed) <= MAX_DATES || !next.isAfter(approvedUntil(timer.id(), missed < 0))) {
       return null;
     }
     String problem =
@@ -69,21 +69,24 @@ final class StrayDates {
     LocalDate done = JobTimers.dateOf(timer).minusDays(1);
     LocalDate today = Objects.requireNonNull(scheduleOf(timer)).lastDueAt(timeOfDay);
     boolean isAhead = done.isAfter(today);
+    rows.delete(keyOf(timer.id(), !isAhead));
     if (runs == isAhead) {
-      rows.delete(keyOf(timer.id()));
+      rows.delete(keyOf(timer.id(), isAhead));
       return today;
     }
     LocalDate approved = isAhead ? done.plusDays(1) : today;
-    rows.put(keyOf(timer.id()), new JobProgress(approved, null).encode());
+    rows.put(keyOf(timer.id(), isAhead), new JobProgress(approved, null).encode());
     return done;
   }
 
-  private LocalDate approvedUntil(String jobId) {
-    byte[] row = rows.layer.get(keyOf(jobId));
+  private LocalDate approvedUntil(String jobId, boolean isAhead) {
+    byte[] row = rows.layer.get(keyOf(jobId, isAhead));
     return row == null ? LocalDate.MIN : JobProgress.decode(row).date();
   }
 
-  private static byte[] keyOf(String jobId) {
-    return JobProgress.key("approved:" + jobId);
+  /// Running missed dates and waiting for a distant one are separate decisions, because the clock
+  /// may jump after either.
+  private static byte[] keyOf(String jobId, boolean isAhead) {
+    return JobProgress.key((isAhead ? "awaited:" : "approved:") + jobId);
   }
 }

@@ -152,6 +152,44 @@ final class WaitingJobsTest {
   }
 
   @Test
+  void anApprovalOfMissedDatesDoesNotHideThatTheJobIsAheadOfACorrectedClock() {
+    leader =
+        new ScriptedLeader(
+            plain.daily(
+                "log",
+                NOON,
+                UTC,
+                (diary, date, it) ->
+                    diary.add(date.toEpochDay() == 1015 ? Long.parseLong("a bug") : 0)));
+    leader.clockError = ofDays(20);
+    leader.advance(ofSeconds(5));
+    leader.send(new Payload.OfTimer(DAILY_ID, true));
+    leader.advance(ofSeconds(5));
+    assertThat(lines()).hasSize(15);
+
+    leader.clockError = ZERO;
+    leader.advance(ofSeconds(5));
+
+    assertThat(leader.warnings()).contains("ahead of the clock", "15 dates");
+  }
+
+  @Test
+  void aDecisionToWaitForADateDoesNotApproveRunningItLate() {
+    leader = new ScriptedLeader(plain);
+    leader.clockError = ofDays(20);
+    leader.takeOver(daily);
+    leader.clockError = ZERO;
+    leader.advance(ofSeconds(1));
+    leader.send(new Payload.OfTimer(DAILY_ID, false));
+
+    leader.clockError = ofDays(40);
+    leader.advance(ofSeconds(5));
+
+    assertThat(lines()).isEmpty();
+    assertThat(leader.warnings()).contains("has missed the 20 dates");
+  }
+
+  @Test
   void aPauseHoldsBackNeitherAOneTimeJobNorItsContinuation() {
     leader = new ScriptedLeader(plain);
     leader.submit(new SetTimers(1));
