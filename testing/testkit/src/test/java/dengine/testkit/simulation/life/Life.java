@@ -8,8 +8,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -84,12 +86,22 @@ final class Life {
   ///
   /// @throws Violation with the seed and the steps, if a property does not hold
   List<String> live() {
+    return live(step -> true);
+  }
+
+  /// Lives only through releases, rollbacks and passing days. Among all the other steps, a daily
+  /// job is rarely absent for a date and then returns.
+  List<String> liveThroughReleases() {
+    return live(step -> Set.of("release", "rollback", "days").contains(step.name));
+  }
+
+  private List<String> live(Predicate<Step> isAllowed) {
     try {
       deployer.launch();
       if (run.oneIn(2)) {
         take(new Step("backup", 0, this::backUp));
       }
-      List<Step> steps = drawMix();
+      List<Step> steps = drawMix().stream().filter(isAllowed).toList();
       for (int i = 0; i < STEPS; i++) {
         take(run.any(steps));
       }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.regex.Pattern;
@@ -20,13 +21,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Runs the [Life] of a service. To repeat one seed with the nodes' logs, run
 /// `-Dtest='LifeSimulationTest#aFew*' -Dseed=17 -Dtrace=true`.
 final class LifeSimulationTest {
   private static final Logger ENGINE = Logger.getLogger("dengine");
+  private static final int LIVES_WITH_MANY_RELEASES = 12;
 
   @BeforeEach
   void disableLogging() {
@@ -64,17 +64,37 @@ final class LifeSimulationTest {
     }
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "ROLLBACK_FORGETS_THE_DATE, the job \\w+ has run for \\S+ after",
-    "CONTINUATION_NOT_STORED, the next date has overtaken"
-  })
+  @Test
   @Tag("slow")
-  void injectedBugIsFound(JobsBug bug, String symptom) {
-    // A bug may also break other checks, but some seed must show its own symptom.
+  @Timeout(value = 8, unit = TimeUnit.HOURS)
+  void livesWithManyReleasesKeepAllProperties() {
+    seeds(TestSeed.count(LIVES_WITH_MANY_RELEASES))
+        .forEach(seed -> new Life(seed, new Pairs()).liveThroughReleases());
+  }
+
+  @Test
+  @Tag("slow")
+  void aRollbackThatForgetsADateIsFound() {
+    assertFound(
+        "the job \\w+ has run for \\S+ after",
+        LIVES_WITH_MANY_RELEASES,
+        seed ->
+            new Life(seed, new Pairs(), JobsBug.ROLLBACK_FORGETS_THE_DATE).liveThroughReleases());
+  }
+
+  @Test
+  @Tag("slow")
+  void aContinuationThatIsNotStoredIsFound() {
+    assertFound(
+        "the next date has overtaken",
+        100,
+        seed -> new Life(seed, new Pairs(), JobsBug.CONTINUATION_NOT_STORED).live());
+  }
+
+  /// A bug may also break other checks, but some seed must show its own symptom.
+  private static void assertFound(String symptom, int seeds, LongConsumer life) {
     Stream<Throwable> failures =
-        LongStream.range(TestSeed.get(), TestSeed.get() + 100)
-            .mapToObj(seed -> catchThrowable(() -> new Life(seed, new Pairs(), bug).live()));
+        seeds(seeds).mapToObj(seed -> catchThrowable(() -> life.accept(seed)));
 
     Pattern pattern = Pattern.compile(symptom);
     assertThat(failures.anyMatch(it -> it != null && pattern.matcher(it.toString()).find()))
@@ -82,8 +102,13 @@ final class LifeSimulationTest {
   }
 
   private static Pairs live(int seeds) {
-    Pairs pairs = new Pairs();
-    LongStream.range(0, seeds).forEach(i -> new Life(TestSeed.get() + i, pairs).live());
-    return pairs;
+    return seeds(seeds)
+        .collect(Pairs::new, (pairs, seed) -> new Life(seed, pairs).live(), Pairs::addAll);
+  }
+
+  /// With `-Dtrace=true`, the lives take turns, so that their logs do not mix.
+  private static LongStream seeds(int count) {
+    LongStream seeds = LongStream.range(TestSeed.get(), TestSeed.get() + count);
+    return Boolean.getBoolean("trace") ? seeds : seeds.parallel();
   }
 }

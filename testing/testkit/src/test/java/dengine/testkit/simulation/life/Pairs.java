@@ -27,7 +27,7 @@ final class Pairs {
   void endStep() {
     previous.addAll(current);
     for (Feature feature : previous) {
-      partners.computeIfAbsent(feature, unused -> EnumSet.noneOf(Feature.class)).addAll(previous);
+      partnersOf(feature).addAll(previous);
     }
     previous = current;
     current = EnumSet.noneOf(Feature.class);
@@ -37,6 +37,15 @@ final class Pairs {
   void endLife() {
     endStep();
     previous.clear();
+  }
+
+  /// Adds the pairs of other lives.
+  void addAll(Pairs other) {
+    other.partners.forEach((feature, met) -> partnersOf(feature).addAll(met));
+  }
+
+  private Set<Feature> partnersOf(Feature feature) {
+    return partners.computeIfAbsent(feature, unused -> EnumSet.noneOf(Feature.class));
   }
 
   List<Feature> unreached() {
