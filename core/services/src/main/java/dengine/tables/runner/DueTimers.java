@@ -180,7 +180,7 @@ final class DueTimers {
     if (probation.hasDied(timer)) {
       // Any crash can cause this, so it must not count as a bug in a test of the service.
       log("timer-failed", name, "the previous leader has stopped during this run");
-      timers.replace(timer.timer().id(), timer.withMarks(timer.marks() + 1).retried(clusterTime));
+      probation.countDeath(timer, clusterTime);
       blockCommands(timer, now);
     } else if (obstacle != null) {
       held.put(timer.timer().id(), obstacle);

@@ -1,10 +1,13 @@
 package dengine.tables.runner;
 
+import dengine.engine.application.BuiltInServices;
 import dengine.json.RequestName;
 import dengine.tables.runner.TimerRows.Stored;
 import dengine.tables.transaction.Keys;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// finds the marker, it is *strict*: it runs those timers one by one, and commits a mark on each
 /// before its run. An ordinary failover thus costs one log entry, and no attempt. A leader that is
 /// deposed before such a run is committed tells its successor, which retracts the mark.
+///
+/// The built-in services run none of the application's code, so they are never on probation.
 final class Probation {
 
   /// A timer that has ended so many processes waits for an operator.
@@ -23,6 +28,9 @@ final class Probation {
 
   /// The marker lasts for at most so many runs.
   private static final int RUNS = 1024;
+
+  /// In milliseconds.
+  private static final int MAX_JITTER = 1000;
 
   private static final byte[] MARKER = Keys.of(Keys.PROBATION);
 
@@ -54,6 +62,9 @@ final class Probation {
   /// Starts before the first timer of an epoch. A crash may have set the cluster time back, so a
   /// timer that was due then may not be yet.
   void start(long timeOfDay, long clusterTime) {
+    if (BuiltInServices.isBuiltIn(parts.service().name())) {
+      return;
+    }
     horizon = clusterTime + Runner.RECORD_TIME.toMillis();
     isStrict = rows.layer.get(MARKER) != null;
     if (isStrict || (parts.host().permitsNewRows() && coversAny(timeOfDay))) {
@@ -114,6 +125,15 @@ final class Probation {
   /// Whether an earlier leader has marked this timer, and has not completed its run.
   boolean hasDied(Stored timer) {
     return timer.isMarked() && !timer.timer().id().equals(marked);
+  }
+
+  /// Counts the death of a timer, and puts it off. All services of a node have lost the same
+  /// leader, so their delays differ, or a fatal timer would end each attempt of an innocent one.
+  void countDeath(Stored timer, long clusterTime) {
+    String id = timer.timer().id();
+    var random = new SplittableRandom(Objects.hash(parts.service().name(), id, timer.marks()));
+    timers.replace(
+        id, timer.withMarks(timer.marks() + 1).retried(clusterTime + random.nextInt(MAX_JITTER)));
   }
 
   /// Returns whether a due timer may run now. If not, it is marked, and is [#next].

@@ -2,12 +2,14 @@ package dengine.testkit.service;
 
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofDays;
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static java.time.LocalTime.NOON;
 import static java.time.ZoneOffset.UTC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
 
 import dengine.api.service.Command;
 import dengine.kv.rows.RowBatch;
@@ -15,6 +17,7 @@ import dengine.machine.Row;
 import dengine.machine.Service;
 import dengine.machine.Table;
 import dengine.machine.TableIndex;
+import dengine.tables.retries.RetryTables;
 import dengine.tables.runner.Payload;
 import dengine.tables.transaction.Keys;
 import java.util.List;
@@ -47,32 +50,34 @@ final class WaitingJobsTest {
   private int fatal = -1;
   private ScriptedLeader leader;
 
-  private final Service<Diary, Void> plain =
-      Service.transactional("diary", Diary.class)
-          .command(
-              Lines.class,
-              (diary, lines, it) -> diary.lines.rows().stream().map(Row::value).toList())
-          .timer(
-              Write.class,
-              (diary, write, context) -> {
-                diary.add(write.number);
-                if (write.number == fatal) {
-                  leader.isDead = true;
-                }
-              })
-          .rowJob(
-              Walk.class,
-              (diary, walk) -> diary.lines.rows(),
-              (diary, walk, row, it) -> diary.add(-1))
-          .action(
-              SetTimers.class,
-              (diary, set, context) ->
-                  IntStream.range(0, set.count)
-                      .forEach(
-                          i -> context.schedule("t%04d".formatted(i), ofSeconds(5), new Write(i))));
+  private final Service<Diary, Void> plain = diary("diary");
 
   private final Service<Diary, Void> daily =
       plain.daily("log", NOON, UTC, (diary, date, context) -> diary.add(date.toEpochDay()));
+
+  private Service<Diary, Void> diary(String name) {
+    return Service.transactional(name, Diary.class)
+        .command(
+            Lines.class, (diary, lines, it) -> diary.lines.rows().stream().map(Row::value).toList())
+        .timer(
+            Write.class,
+            (diary, write, context) -> {
+              diary.add(write.number);
+              if (write.number == fatal) {
+                leader.isDead = true;
+              }
+            })
+        .rowJob(
+            Walk.class,
+            (diary, walk) -> diary.lines.rows(),
+            (diary, walk, row, it) -> diary.add(-1))
+        .action(
+            SetTimers.class,
+            (diary, set, context) ->
+                IntStream.range(0, set.count)
+                    .forEach(
+                        i -> context.schedule("t%04d".formatted(i), ofSeconds(5), new Write(i))));
+  }
 
   private List<Integer> lines() {
     return leader.submit(new Lines());
@@ -368,6 +373,46 @@ final class WaitingJobsTest {
     leader.send(new Payload.OfTimer("t0005", true));
     assertThat(lines()).endsWith(9, 5);
     assertThat(leader.warnings()).isEmpty();
+  }
+
+  /// Something else ends the process whenever the timer runs.
+  @Test
+  void aTimerOfABuiltInServiceIsNeverBlamed() {
+    var builtIn = diary(RetryTables.NAME);
+    leader = new ScriptedLeader(builtIn);
+    fatal = 0;
+    leader.submit(new SetTimers(1));
+    for (int election = 0; election < 10; election++) {
+      leader.advance(ofMinutes(10));
+      fatal = election < 9 ? 0 : -1;
+      leader.takeOver(builtIn);
+    }
+    leader.advance(ofSeconds(10));
+
+    assertThat(lines()).containsExactly(0);
+  }
+
+  /// Otherwise, a fatal timer would end each attempt of another service's timer.
+  @Test
+  void servicesThatHaveLostTheSameLeaderTryAgainAtDifferentTimes() {
+    assertThat(millisToAttemptAfterADeath("diary"))
+        .isNotCloseTo(millisToAttemptAfterADeath("notes"), within(50));
+  }
+
+  private int millisToAttemptAfterADeath(String name) {
+    var service = diary(name);
+    leader = new ScriptedLeader(service);
+    fatal = 0;
+    leader.submit(new SetTimers(1));
+    for (int election = 0; election < 3; election++) { // the last run was marked
+      leader.advance(ofMinutes(10));
+      leader.takeOver(service);
+    }
+    int millis = 0;
+    for (; !leader.isDead && millis < 60_000; millis += 10) {
+      leader.advance(ofMillis(10));
+    }
+    return millis;
   }
 
   @Test
