@@ -8,6 +8,7 @@ import dengine.cli.context.GrpcConnector;
 import dengine.cli.service.Accounts.Register;
 import dengine.machine.Service;
 import dengine.machine.Table;
+import dengine.machine.TableIndex;
 import dengine.proto.v1.ChangeRowsRequest;
 import dengine.proto.v1.ServiceToolsGrpc;
 import io.grpc.CallOptions;
@@ -373,6 +374,39 @@ final class DataCommandsTest {
     imports(3, old, "--replace", "line 1", "tax");
     imports(0, old, "--skip-existing", "'skipped':1");
     imports(0, old, "--replace --allow-missing-fields", "'replaced':1");
+  }
+
+  record Shirt(String size, String color) {
+    Shirt {
+      color = color == null ? null : color.strip();
+    }
+  }
+
+  record SizedShirt(int size, String color) {}
+
+  record Shirts(Table<Long, Shirt> shirts) {}
+
+  record SizedShirts(Table<Long, SizedShirt> shirts) {}
+
+  @Test
+  @Tag("medium")
+  void aRowThatFailsItsConversionCanBeCorrectedWithoutAnIndexedField() {
+    TableIndex byColor = TableIndex.on("shirts", "color");
+    var first = Service.transactional("shop", Shirts.class).index(byColor);
+    nodes = new ShopNodes(directory, 1, first, "monitoring.data_tools", "true");
+    eventually(() -> expect(0, "put shop shirts 1 {'size':'large','color':null}"));
+    nodes.deploy(
+        1,
+        Service.transactional("shop", SizedShirts.class)
+            .index(byColor)
+            .converted(
+                "shirts",
+                Shirt.class,
+                old -> new SizedShirt(Integer.parseInt(old.size()), old.color())));
+
+    String padded = "put shop shirts 1 {'size':'42','color':'\\tred'}";
+    eventually(() -> expect(3, padded, "give the value as the application reads it"));
+    expect(0, "put shop shirts 1 {'size':'42'} --allow-missing-fields", "replaced");
   }
 
   @Test

@@ -232,7 +232,7 @@ public final class RowEditor implements Editor {
       if (type != null && given != null && !row.isUnchanged()) {
         type = type.upTo(table.conversions()); // during a dry run, rows still have the old type
         boolean keepsOld = change.getImported() && onlyAddsNulls(type, row);
-        byte[] read = keepsOld ? old : asApplicationReads(type, key, given, call);
+        byte[] read = keepsOld ? old : asApplicationReads(table, type, key, given, call);
         row = new EditedRow(table, key, old, read, row.changesScale());
       }
       requireCondition(change, row);
@@ -307,8 +307,8 @@ public final class RowEditor implements Editor {
 
   /// A constructor or a conversion may change an indexed value. The row is then stored as a handler
   /// would store it, or a lookup and a scan would disagree.
-  private byte[] asApplicationReads(TableType type, byte[] key, byte[] value, CallIndexes call)
-      throws Fault {
+  private byte[] asApplicationReads(
+      StoredTable table, TableType type, byte[] key, byte[] value, CallIndexes call) throws Fault {
     byte[] read;
     try {
       if (!keepsKey(type, key)) {
@@ -323,12 +323,12 @@ public final class RowEditor implements Editor {
     if (Arrays.equals(value, read) || call.areIndexedAlike(type.storedName(), value, read)) {
       return value;
     }
-    if (lacksParts) {
+    if (lacksParts && !table.isSameWithoutNulls(value, read)) {
       throw Fault.invalid(
           "the application changes an indexed value when it reads this row, and the leader's"
               + " release cannot rewrite it; give the value as the application reads it");
     }
-    return read;
+    return lacksParts ? value : read;
   }
 
   private static void requireCondition(RowChange change, EditedRow row) throws Fault {
