@@ -56,7 +56,9 @@ public final class RetriesWorkload implements SystemUnderTest.Workload {
     /// Has an ordered consumer of the same name, and lacks the service for retries.
     ORDERED,
     FIRST,
-    SECOND
+    SECOND,
+    /// The second release without a consumer. It leaves a backlog of its events to the others.
+    SILENT
   }
 
   private final SimulatedCluster cluster;
@@ -97,14 +99,17 @@ public final class RetriesWorkload implements SystemUnderTest.Workload {
     if (!over && random.nextInt(5) == 0) {
       return Release.ORDERED;
     }
-    return acknowledged.isEmpty() || random.nextBoolean() ? Release.FIRST : Release.SECOND;
+    if (acknowledged.isEmpty() || random.nextBoolean()) {
+      return Release.FIRST;
+    }
+    return !over && random.nextBoolean() ? Release.SILENT : Release.SECOND;
   }
 
   @Override
   public SystemUnderTest.RunningNode start(SystemUnderTest.Parts parts) {
     Release release = nextRelease();
     releases.put(parts.id(), release);
-    boolean isSecond = release == Release.SECOND;
+    boolean isSecond = release == Release.SECOND || release == Release.SILENT;
     Service<Postbox, ?> service = isSecond ? Postbox.SECOND : Postbox.FIRST;
     EmbeddedEngine.Builder builder =
         nodes
@@ -123,7 +128,7 @@ public final class RetriesWorkload implements SystemUnderTest.Workload {
     EmbeddedService.SideEffectWithId<E> action = (event, id) -> send(event.value(), id);
     if (release == Release.ORDERED) {
       service.consumeWithIds(CONSUMER, action);
-    } else {
+    } else if (release != Release.SILENT) {
       service.consumeUnordered(CONSUMER, 1 + random.nextInt(4), action);
     }
   }
@@ -325,8 +330,9 @@ public final class RetriesWorkload implements SystemUnderTest.Workload {
 
   private void finishRollout() {
     for (SimulatedMachine machine : List.copyOf(cluster.machines().values())) {
-      if (machine.isUp() && releases.get(machine.id()) == Release.ORDERED) {
-        cluster.coverage().hit("ordered consumer replaced");
+      Release release = releases.get(machine.id());
+      if (machine.isUp() && (release == Release.ORDERED || release == Release.SILENT)) {
+        cluster.coverage().hitIf(release == Release.ORDERED, "ordered consumer replaced");
         machine.crash();
         machine.start();
       }
