@@ -86,7 +86,10 @@ final class Inspection {
   /// Whether a conversion or a migration keeps a release from starting.
   boolean rulesOut(Release release) {
     return (isConverted() && !release.shape().has(Shape.CONVERTED))
-        || cluster.reachable().stream().anyMatch(member -> needsMigration(member, release));
+        || cluster.reachable().stream()
+            // A node that is replaying its log may not have reached the end of the migration.
+            .filter(member -> member.node().hasCaughtUp())
+            .anyMatch(member -> needsMigration(member, release));
   }
 
   /// A migration must be kept until it has ended, and be declared as removed then and only then.
